@@ -3,7 +3,7 @@
 import type { Clock } from "../../../base/primitives/index";
 import { coverAllSlots } from "../../../database/routing/index";
 import { AllKeysLock } from "../../../database/transactions/index";
-import { answerOf, answersOf, atOneStep, hasUsableReplica } from "../../../database/kv/index";
+import { answerOf, answersOf, atOneStep, hasUsableReplica, holdsReplica } from "../../../database/kv/index";
 import type { Coordinator, LockEvent } from "../../../database/transactions/index";
 import type { LongReadClient, Site, Steps } from "../../../database/kv/index";
 import type { LeaderWaits } from "../../../database/dispatch/index";
@@ -171,9 +171,19 @@ export class GroupReads {
     scope: ReadScope,
     routes: readonly Route[] | undefined,
   ): boolean {
-    if (scope === "led" || scope === "ledApplied" || scope === "replicas") return true;
+    if (scope === "led" || scope === "ledApplied") return true;
+    if (scope === "replicas") return this.areAllReplicas(groups);
     if (typeof scope !== "string") return scope.every((slot) => groups[0]!.owned?.hasSlot(slot) !== false);
     return this.areAll(groups.map(({ site }) => site)) && coverAllSlots(groups, routes);
+  }
+
+  /** While it caught up, this node may have heard of further groups. */
+  private areAllReplicas(groups: readonly PinnedGroup[]): boolean {
+    const { nodeId, placement } = this.options;
+    const pinned = new Set(groups.map(({ site }) => site));
+    const isMissing = (site: Site): boolean =>
+      holdsReplica(placement, site.group, nodeId) && !pinned.has(site);
+    return placement.isCurrent !== false && !placement.all.some(isMissing);
   }
 
   /** Whether no group is missing. This node's copy of group 1 must have caught up, because it has the catalog. */

@@ -189,6 +189,23 @@ test.each([1, 3])(
     }),
 );
 
+test("a checkpoint has a shard that was added while its node was down", () =>
+  inCluster({ nodes: 3, config: { shards: 1 } }, async (cluster, leader) => {
+    const late = cluster.members.find((member) => member !== leader)!;
+    late.end("kill");
+    await leader.inProcess((node) => node.cluster!.administered.shards.add());
+    expect(await cluster.send(leader, MSET)).toBe("OK");
+    late.boot();
+    while (late.node === undefined) await cluster.sleep(1);
+    expect(await cluster.send(late, "SAVE")).toBe("OK");
+    for (const member of cluster.members) member.end("kill");
+    late.disk = [...late.disk.checkpoints.values()][0]!;
+    late.config = { cluster: new Map([[late.nodeId, late.address]]) };
+    late.boot();
+    await cluster.until("it has started", () => late.node !== undefined);
+    expect(await cluster.send(late, `DEL ${KEYS}`)).toBe(6);
+  }));
+
 test("a node without its gRPC port cannot join", () =>
   inCluster({}, async (cluster) => {
     const second = new Member(2, cluster);
