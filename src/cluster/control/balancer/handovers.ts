@@ -3,6 +3,7 @@ import { Layout } from "../../../base/primitives/index";
 import type { Clock } from "../../../base/primitives/index";
 import type { Logger } from "../../../base/observability/index";
 import type { RaftGroup } from "../../../raft/host/index";
+import { MAX_LAG } from "../membership/leader-choice";
 
 export type BalancedGroup = Pick<RaftGroup, "id" | "status" | "progress" | "transferLeadership">;
 
@@ -18,8 +19,6 @@ const ORDER = Layout.of({ group: Layout.varint, term: Layout.varint, to: Layout.
 export const ORDERS = ORDER.list().format(KIND, 1);
 /** A group that came back is not handed over again for this time. The other node may have a reason not to lead, such as a wrong clock. */
 const KEEP_MS = 60_000;
-/** The next leader must not lack more entries. Clients would have to wait for them. */
-const MAX_LAG = 100;
 
 export class Handovers {
   private readonly handedOverMs = new Map<number, number>();

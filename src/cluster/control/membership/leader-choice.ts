@@ -18,6 +18,9 @@ export interface Transfer {
   readonly maxLag: number | undefined;
 }
 
+/** A leader that is only preferred must not lack more entries. Clients would have to wait for them. */
+export const MAX_LAG = 100;
+
 type AddressOf = (node: number) => string;
 
 /** Returns a voter that may lead next, or the reason why there is none. Only the leader has a full report. */
@@ -47,9 +50,9 @@ export function nextLeader(report: GroupReport, transfer: Transfer, addressOf: A
   return refused("FAILED_PRECONDITION", `No other node can lead now. ${reason}`);
 }
 
-export function bestAmong(voters: readonly number[], report: GroupReport): Answer<number> {
+export function bestAmong(voters: readonly number[], report: GroupReport, maxLag?: number): Answer<number> {
   const candidates = voters.map((id) => ({ id, address: "" }));
-  return nextLeader(report, { target: undefined, candidates, maxLag: undefined }, String);
+  return nextLeader(report, { target: undefined, candidates, maxLag }, String);
 }
 
 /** Returns the id of the voter, or a sentence if there is no such voter. */

@@ -3,7 +3,7 @@ import type { LeaderChanges } from "../../../database/dispatch/index";
 import type { Answer } from "../../peers/index";
 import type { GroupReport, RaftGroup } from "../../../raft/host/index";
 import type { Needs } from "../cluster-scope";
-import { bestAmong } from "./leader-choice";
+import { MAX_LAG, bestAmong } from "./leader-choice";
 
 /** Handing over takes a few round trips. If it fails, it takes two election timeouts. */
 const HANDOVER_MS = 3000;
@@ -94,7 +94,9 @@ function successor(report: GroupReport, failed: number | undefined, node: Leavin
   const { voters } = report.configuration;
   const others = voters.filter((id) => id !== failed);
   const ready = others.filter((id) => msUntilReady(id, node) === 0);
-  const warm = ready.filter((id) => node.reports.nodes.get(id)?.hasRehearsed === true);
+  const warm = ready.filter(
+    (id) => node.reports.nodes.get(id)?.hasRehearsed === true && "value" in bestAmong([id], report, MAX_LAG),
+  );
   const answers = [warm, ready, others]
     .filter(({ length }) => length > 0)
     .map((ids) => bestAmong(ids, report));

@@ -85,6 +85,19 @@ test.each([2, 3])("node %i takes over if only it has rehearsed", async (warm) =>
   expect(leader.group.leader).toBe(warm);
 });
 
+test("a node that has rehearsed is passed over if it lags", async () => {
+  const cluster = new HostCluster();
+  const leader = cluster.lead(1);
+  const reports = new ClusterReports(leader.clock);
+  reports.add({ ...REPORT, node: 2, uptimeSeconds: 60, hasRehearsed: true });
+  cluster.isolate(2);
+  for (let entries = 0; entries < 200; entries++) leader.propose();
+  cluster.pass(TICK_MS);
+  const transfer = jest.spyOn(leader.group, "transferLeadership");
+  await leave(cluster, 1, { reports });
+  expect(transfer.mock.calls).toEqual([[3]]);
+});
+
 test("a leadership that comes while the clients leave is handed over, too", async () => {
   const cluster = new HostCluster();
   const leader = cluster.lead(1);
