@@ -138,6 +138,12 @@ export class ClusterProcess {
         scheduler: life,
         random: random.fork(),
         processNumber: number,
+        // The pacer lengthens waits and rests on a full machine, which every second process has.
+        processor: {
+          busyMs: () => 0,
+          spareCores: () => 0,
+          idleMs: () => (number % 2) * node.clock.monotonicMs(),
+        },
         disk: { storage, level, start },
         network: {
           port: NODE_PORT,
