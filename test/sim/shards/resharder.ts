@@ -127,7 +127,7 @@ export class Resharder {
 
   private loadScriptsSoon(): void {
     const { random, world } = this;
-    for (const node of world.onlyClients === undefined ? world.nodes : [])
+    for (const node of world.onlyClients === undefined && world.workload.areScriptsStored ? world.nodes : [])
       world.agenda.after(random.pick([20, 100]) * random.fraction(), () => {
         if (!this.isCalm) world.clients.visit(node, 0, [world.workload.loadScript(world.clients.newValue())]);
       });

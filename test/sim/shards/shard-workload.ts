@@ -134,6 +134,8 @@ export function evalsha(version: string, keys: readonly string[]): string[] {
 export class ShardWorkload implements Workload {
   /** The versions of all scripts that clients have tried to load. */
   readonly scripts: string[] = [];
+  /** False in a run with a planned switch. */
+  areScriptsStored = true;
   private readonly onScripts: Generators = [
     [3, (_, value) => this.loadScript(value())],
     [1, () => ["SCRIPT", "FLUSH"]],

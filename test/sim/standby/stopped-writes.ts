@@ -34,6 +34,7 @@ export class StoppedWrites {
 
   constructor(private readonly world: ShardWorld) {
     const { history, commands: workload } = world;
+    world.workload.areScriptsStored = false;
     around(history, "answered", (answered, link, operation, reply) => {
       const isAborted = reply === "-EXECABORT" && operation.transaction?.isAborted === false;
       const isRefused =
