@@ -47,6 +47,7 @@ export class TransactionNotes {
   private readonly clocks = new Map<string, { times: Map<number, number>; noteTimes: NoteTimes }>();
   /** Attempts that the home has decided before its own record was committed. Record and decision may be lost together. */
   private readonly decidedEarly = new Set<string>();
+  private readonly abortedAttempts = new Set<string>();
   private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
   private readonly running = new WeakMap<ClusterProcess, Set<TransactionCommand>>();
   /** The read that is being answered. */
@@ -95,8 +96,11 @@ export class TransactionNotes {
       const { records, recovery } = participantOf(process, group.id);
       before(recovery, "commit", (transaction) => {
         const { attempt } = transaction.record;
+        const isEarly = transaction.preparedIn > records["evaluator"].releasedSequence;
+        // A deposed leader may decide after its successor has aborted.
+        if (isEarly && this.abortedAttempts.has(nameOf(attempt))) return;
         this.decide(attempt);
-        if (transaction.preparedIn <= records["evaluator"].releasedSequence) return;
+        if (!isEarly) return;
         this.decidedEarly.add(nameOf(attempt));
         const { leadershipTerm: epoch } = records["evaluator"];
         const operation = this.operations.get(nameOf(attempt));
@@ -245,6 +249,7 @@ export class TransactionNotes {
   }
 
   private aborted(attempt: Attempt): void {
+    this.abortedAttempts.add(nameOf(attempt));
     const operation = this.operations.get(nameOf(attempt));
     if (
       this.decidedEarly.delete(nameOf(attempt)) &&
