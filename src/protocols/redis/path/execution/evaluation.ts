@@ -91,7 +91,7 @@ export class Evaluation {
       evaluator.joinOthers();
     if (client.author !== undefined) evaluator.activeSession.sign(client.author);
     receipts?.evaluated(command, evaluator.activeSession, evaluator);
-    execution.finished(command, evaluator.finish());
+    execution.finished(command, execution.behindEarlier(evaluator, evaluator.finish()));
   }
 
   /**

@@ -123,7 +123,7 @@ export class Execution {
       readLong(client, command, evaluator, isStale, (sequence) => {
         longReadQueue.leave(client);
         this.hasMissedKeys = isStale && sequence < 0;
-        done(sequence);
+        done(this.behindEarlier(evaluator, sequence));
       }),
     );
   }
@@ -156,6 +156,13 @@ export class Execution {
   }
 
   // ── The end ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** With one group, the reply shares the gate of the earlier ones anyway. A forwarded pipeline is repeated from its first lost command on. */
+  behindEarlier(evaluator: Evaluator, sequence: number): number {
+    const { awaited, caller, placement } = this.client;
+    if (placement.only !== undefined || !caller.mayForward || awaited !== undefined) return sequence;
+    return this.order.batchFor(evaluator, sequence);
+  }
 
   /** The reply waits for batch `sequence`. A negative one says why the command was taken back. With `client.awaited`, it has found no data. */
   finished(command: Command, sequence: number): void {

@@ -32,6 +32,15 @@ export class WriteOrder {
     return true;
   }
 
+  /**
+   * The batch for the reply of a command that has followed. Even without effects, it must be lost with the earlier commands: if they run
+   * again, so must it.
+   */
+  batchFor(evaluator: Evaluator, sequence: number): number {
+    const follows = sequence >= 0 && evaluator === this.source && this.isPending;
+    return follows ? Math.max(sequence, this.sequence) : sequence;
+  }
+
   /** Calls `resume` when the earlier commands are committed or lost. */
   wait(resume: () => void): void {
     const source = this.source!;
