@@ -2,6 +2,7 @@
 import { Layout } from "../../../base/primitives/index";
 import { MetaField, metaKey } from "../../../storage/engine/index";
 import type { Storage } from "../../../storage/engine/index";
+import { inBackground } from "../background-metadata";
 import type { Needs } from "../cluster-scope";
 import { GroupRow } from "../group-rows";
 import type { Levels, NodeLevel } from "./node-level";
@@ -59,7 +60,7 @@ export class PeerLevels {
     this.releases.set(node, told.highestLevel);
     this.reports.delete(node);
     // The directory is marked before this connection brings the first row of that level.
-    level.raise(told.clusterLevel);
+    inBackground(() => level.raise(told.clusterLevel));
     return undefined;
   }
 
@@ -85,8 +86,10 @@ export class PeerLevels {
     this.reports.set(report.node, report);
     // A node that cannot run the level confirms nothing, so the upgrade fails.
     if (report.promised > level.highest) return true;
-    level.promise(report.promised);
-    level.raise(report.current);
+    inBackground(() => {
+      level.promise(report.promised);
+      level.raise(report.current);
+    });
     if (report.wantsAnswers) this.report(false);
     return true;
   }
@@ -94,7 +97,8 @@ export class PeerLevels {
   /** Follows the row of group 1, in case that the leader has failed before it could tell anybody. Call this from time to time. */
   refresh(): void {
     const { level, storage } = this.options;
-    if (level.current < level.promised) level.raise(LEVEL_ROW.read(storage) ?? level.current);
+    if (level.current < level.promised)
+      inBackground(() => level.raise(LEVEL_ROW.read(storage) ?? level.current));
   }
 }
 

@@ -1,5 +1,5 @@
 // The level of a cluster: its formats, who may connect, and how `basalt upgrade finish` raises it.
-import { Level, bytesOf } from "../../../../../src/base/primitives/index";
+import { BasaltError, Level, bytesOf } from "../../../../../src/base/primitives/index";
 import { createLogger } from "../../../../../src/base/observability/index";
 import { LEVELS, NodeLevel } from "../../../../../src/cluster/control/level/node-level";
 import {
@@ -141,4 +141,15 @@ test("a node that is alone raises its level only for a row", () => {
   expect([level.use(10), level.current]).toEqual([true, 10]);
   storage.writeMetadata("level", LEVELS.encode({ promised: 11, current: 2 }));
   expect(() => new NodeLevel(storage, SILENT)).toThrow(/has level 11, but this release can run level 10/);
+});
+
+test("a node whose disk has failed promises no level, and its message handlers do not throw", async () => {
+  const { nodes, finish, levels } = newCluster();
+  const { peers, storage } = nodes[2]!;
+  jest.spyOn(storage, "writeMetadata").mockImplementation(() => {
+    throw new BasaltError("STORAGE_FAILED", "The disk has failed.");
+  });
+  expect(peers.greeted(1, { highestLevel: 10, clusterLevel: 10 })).toBeUndefined();
+  expect(await finish()).toEqual(expect.stringContaining("3"));
+  expect(levels()).toEqual(["9 of 10", "9 of 10", "9 of 9"]);
 });
