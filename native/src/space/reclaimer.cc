@@ -173,7 +173,7 @@ void Reclaimer::CompactRiddledRange() {
 
 void Reclaimer::InlineValues() {
   if (calm_ticks_ < kCalmTicks || instances_->segments.FileBytes() < kSegmentsBeforeInlining * segment_bytes_) return;
-  // A pass does not count what clients write meanwhile.
+  // Clients use up room, too. So the pass ends when half of it is gone.
   const uint64_t room_bytes = room_bytes_;
   const auto should_stop = [this, room_bytes] {
     return calm_ticks_ < kCalmTicks || !IsCalm() || room_bytes_ < room_bytes / 2 || is_urgent_ || stopping_ || events_->failed();

@@ -36,7 +36,7 @@ export async function cutAllGroups(id: string, options: CutOptions): Promise<Cut
       const isWhole =
         groups !== undefined &&
         [...groups.keys()].join() === before &&
-        // The lock takes all sites. A new cluster has them before this node's catalog does, which then gives all keys to group 1.
+        // Right after the founding, this node has all groups, but its catalog may still give all keys to group 1.
         options.sites.every(({ group }) => groups.has(group)) &&
         coverOnce([...groups.values()].map(({ keys }) => keys));
       if (isWhole && (await new Promise<LockEvent>((told) => lock.unlock(told))) === "held")

@@ -18,7 +18,7 @@ export interface Transfer {
   readonly maxLag: number | undefined;
 }
 
-/** A leader that is only preferred must not lack more entries. Clients would have to wait for them. */
+/** If there is a choice, the next leader must not lack more entries. Clients would have to wait for them. */
 export const MAX_LAG = 100;
 
 type AddressOf = (node: number) => string;

@@ -157,7 +157,10 @@ export class Execution {
 
   // ── The end ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** With one group, the reply shares the gate of the earlier ones anyway. A forwarded pipeline is repeated from its first lost command on. */
+  /**
+   * The batch that the reply must wait for, to share the fate of the client's earlier commands. With one group, it waits at their gate anyway.
+   * A forwarded pipeline is repeated from its first lost command on.
+   */
   behindEarlier(evaluator: Evaluator, sequence: number): number {
     const { awaited, caller, placement } = this.client;
     if (placement.only !== undefined || !caller.mayForward || awaited !== undefined) return sequence;
