@@ -148,3 +148,14 @@ test.each([
   const transaction = { queued: [], isAborted: false };
   expect(applyOperation(state, { words: ["EXEC"], nowMs: 5, transaction, ...watching }).reply).toBe(reply);
 });
+
+test("a rule changes its destination for WATCH only by a sample", () => {
+  let state = EMPTY_STATE;
+  const after = (line: string): boolean | undefined => {
+    const words = line.split(" ");
+    ({ state } = applyOperation(state, { words, database: 0, nowMs: 0, reply: undefined, watchSet: "1" }));
+    return state.watches.get("1")?.touched;
+  };
+  ["TS.ADD raw 1 1", "TS.ADD sums 1 1", "TS.CREATERULE raw sums", "WATCH sums"].forEach(after);
+  expect(["TS.ADD raw 11 1", "TS.ADD raw 21 1"].map(after)).toEqual([false, true]);
+});

@@ -57,12 +57,10 @@ function add(draft: Draft, key: string, fields: Fields, timeMs: number, value: n
     const counted = timesOf(fields).filter(
       (at) => startOf(at) === startMs && (at >= sinceMs || startOf(sinceMs) !== startMs),
     );
-    if (timeMs < newestMs || newestMs >= sinceMs)
-      destination.set(
-        String(startMs),
-        String(counted.reduce((sum, at) => sum + Number(fields.get(String(at))), 0)),
-      );
-    save(draft, name, destination);
+    // A bucket from before the rule gives no sample, so a WATCH of the destination sees no change.
+    if (timeMs > newestMs && newestMs < sinceMs) continue;
+    const sum = counted.reduce((total, at) => total + Number(fields.get(String(at))), 0);
+    save(draft, name, destination.set(String(startMs), String(sum)));
   }
   save(draft, key, fields);
 }
