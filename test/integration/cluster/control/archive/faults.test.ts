@@ -113,7 +113,7 @@ test.concurrent("a start with a clock that is a month ahead takes no moment away
 test.concurrent("lost files show in the exit code, health, a metric and the log, and a new base follows", async () => {
   const { node, pathOf, keysAt } = await scene("lost", "--keep", "1m");
   for (const name of readdirSync(pathOf("archive")))
-    rmSync(pathOf(`archive/${name}`), { recursive: true, maxRetries: 3 });
+    rmSync(pathOf(`archive/${name}`), { recursive: true, force: true, maxRetries: 3 });
   await node.until(says(/lacks the file with the entries/));
   expect(await node.run("archive", "status")).toMatch(/^1 /);
   expect(await node.run("nodes", "health")).toContain("has lost files");
