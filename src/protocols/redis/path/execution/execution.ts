@@ -10,6 +10,7 @@ import {
 import type { Command, EvaluatedFunction } from "../../table/context";
 import type { Client } from "../client";
 import type { CommandLife } from "../command-life";
+import { afterEarlierCommands } from "../routing/earlier-commands";
 import { ALL_GROUPS } from "../routing/sites";
 import { readLong, readOverGroups, replyTooLarge, runLocally, writeLong } from "./long-forms";
 import { PreparedWrite } from "./prepared-writes";
@@ -61,6 +62,8 @@ export class Execution {
       this.executed(command, 0);
     } else if (definition.askFirst !== undefined) {
       this.askFirst(command, definition.askFirst);
+    } else if (client.transaction.mustRunOnce && command.spec.name === "exec" && this.mayOvertakeRepetition) {
+      this.afterEarlier(command, () => this.routes.again(command));
     } else {
       const parts = definition.inParts?.(client);
       if (parts === undefined) return false;
@@ -102,11 +105,30 @@ export class Execution {
   }
 
   private runSteps(command: Command, steps: Steps): void {
-    this.runLong(command, (done) => runLocally(this.client, steps, done));
+    const start = (done: (sequence: number) => void): void => runLocally(this.client, steps, done);
+    if (this.mayOvertakeRepetition) this.afterEarlier(command, () => this.runSteps(command, steps));
+    else if (command.publishes) this.life.runLong(start, () => this.published(command));
+    else this.runLong(command, start);
   }
 
   readAllGroups(command: Command): void {
-    this.runLong(command, (done) => readOverGroups(this.client, command, done));
+    if (this.mayOvertakeRepetition) this.afterEarlier(command, () => this.routes.again(command));
+    else this.runLong(command, (done) => readOverGroups(this.client, command, done));
+  }
+
+  /** An earlier command may still be lost, and run again. A command that would not run again with it has to wait. */
+  private get mayOvertakeRepetition(): boolean {
+    const { caller, replies } = this.client;
+    return caller.mayForward && replies.firstAwaited !== undefined;
+  }
+
+  private afterEarlier(command: Command, run: () => void): void {
+    const { client, life } = this;
+    life.wait(
+      "ordered",
+      (resume) => afterEarlierCommands(client, resume),
+      () => (client.server.storage.hasFailed === true ? life.refuse(command, ERR_NOT_PROPOSED) : run()),
+    );
   }
 
   /** `isStale`: reads what this node has applied, although it does not lead. */
@@ -137,11 +159,11 @@ export class Execution {
 
   writeLong(command: Command, evaluator: Evaluator, prepares: boolean): void {
     const { client } = this;
-    this.runLong(command, (done) =>
-      prepares
-        ? new PreparedWrite(client, command, evaluator, done).begin()
-        : writeLong(client, command, evaluator, done),
-    );
+    this.runLong(command, (done) => {
+      const ended = (sequence: number): void => done(this.behindEarlier(evaluator, sequence));
+      if (prepares) new PreparedWrite(client, command, evaluator, ended).begin();
+      else writeLong(client, command, evaluator, ended);
+    });
   }
 
   /** The command needs several groups of this node for more than one turn. */
@@ -162,8 +184,8 @@ export class Execution {
    * A forwarded pipeline is repeated from its first lost command on.
    */
   behindEarlier(evaluator: Evaluator, sequence: number): number {
-    const { awaited, caller, placement } = this.client;
-    if (placement.only !== undefined || !caller.mayForward || awaited !== undefined) return sequence;
+    const { caller, placement } = this.client;
+    if (placement.only !== undefined || !caller.mayForward) return sequence;
     return this.order.batchFor(evaluator, sequence);
   }
 

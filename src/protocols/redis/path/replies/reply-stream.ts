@@ -125,11 +125,13 @@ export class ReplyStream implements ReleaseWaiter {
     return Array.from({ length: this.gates.length }, (_, i) => this.gates.at(i)!);
   }
 
-  /** The first batch that a reply waits for; undefined if none does. */
+  /** The first batch that a reply waits for; undefined if none does. Messages after the last reply do not count: they may never end. */
   get firstAwaited(): AwaitedBatch | undefined {
+    let first: Gate | undefined;
     for (let i = 0; i < this.gates.length; i++) {
       const gate = this.gates.at(i)!;
-      if (!isReleased(gate)) return gate;
+      if (!isReleased(gate)) first ??= gate;
+      if (first !== undefined && gate.commands.length > 0) return first;
     }
     return undefined;
   }

@@ -315,27 +315,3 @@ test.each(["ACL SETUSER ada on", "CONFIG SET slowlog-max-len 7", "FUNCTION FLUSH
     expect(client.call("EXEC")).toEqual([1, 1, "OK"]);
   },
 );
-
-test.each([
-  [[["GET", B]], ["1"]],
-  [[["PEXPIRE", B, 1e6]], [1]],
-  [[["MGET", B, C]], [["1", "1"]]],
-  [
-    [
-      ["SET", `{${B}}other`, 1],
-      ["GET", B],
-      ["GET", C],
-    ],
-    ["OK", "1", "1"],
-  ],
-])("if a round is lost, %j runs again behind the write before it", (later, replies) => {
-  const cluster = newGatheredCluster();
-  const client = cluster.connect(1);
-  cluster.hosts.isolate(1);
-  client.sendAll(["INCR", A], ...later);
-  cluster.pass(6 * ELECTION_MS);
-  expect(cluster.connect(2).call("MSET", A, 1, B, 1, C, 1)).toBe("OK");
-  cluster.hosts.heal();
-  cluster.pass(4 * ELECTION_MS);
-  expect(client.taken()).toEqual([2, ...replies]);
-});

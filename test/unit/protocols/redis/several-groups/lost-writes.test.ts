@@ -1,0 +1,93 @@
+// A write runs again if its batch is lost with the leadership. The commands behind it in the pipeline must still follow it.
+import { slotOfString } from "../../../../../src/base/primitives/index";
+import type { Reply } from "../../../../../src/formats/resp/index";
+import { COPIED_A_TURN } from "../../../../../src/protocols/redis/commands/pace";
+import { ELECTION_MS } from "../../../raft/host/host-cluster";
+import { RedisCluster, newGatheredCluster } from "../redis-cluster";
+
+const [A, B, C] = [0, 1, 2].map((at) => {
+  for (let i = 0; ; i++) if (slotOfString(`k${i}`) % 3 === at) return `k${i}`;
+}) as [string, string, string];
+const LIST = `{${B}}list`;
+
+/** The replies to `later`, which follows a lost write. Another client writes B, C and LIST before that write runs again. */
+function repliesBehindLostWrite(cluster: RedisCluster, later: string): Reply[] {
+  const client = cluster.connect(1);
+  cluster.hosts.isolate(1);
+  client.sendAll(["INCR", A], ...later.split("; ").map((command) => command.split(" ")));
+  cluster.pass(6 * ELECTION_MS);
+  expect(cluster.connect(2).call("RPUSH", LIST, "x")).toBeGreaterThan(0);
+  expect(cluster.connect(2).call("MSET", A, 1, B, 1, C, 1)).toBe("OK");
+  cluster.hosts.heal();
+  cluster.pass(4 * ELECTION_MS);
+  const [first, ...replies] = client.taken();
+  expect(first).toBe(2);
+  return replies;
+}
+
+const SELECTING = [`MULTI; SELECT 0; GET ${B}; EXEC`, ["OK", "QUEUED", "QUEUED", ["OK", "1"]]] as const;
+
+test.each<readonly [string, unknown]>([
+  [`GET ${B}`, ["1"]],
+  [`PEXPIRE ${B} 1000000`, [1]],
+  [`MGET ${B} ${C}`, [["1", "1"]]],
+  [`SET {${B}}other 1; GET ${B}; GET ${C}`, ["OK", "1", "1"]],
+  [`LSET ${LIST} 0 y`, ["OK"]],
+  [`BLPOP ${LIST} 0.01`, [[LIST, "x"]]],
+  ["SET new 1; KEYS new", ["OK", ["new"]]],
+  ["TS.ADD series 1 1 LABELS a b; TS.QUERYINDEX a=b", [1, ["series"]]],
+  SELECTING,
+])("with several groups, %s follows a lost write", (later, replies) => {
+  expect(repliesBehindLostWrite(newGatheredCluster(), later)).toEqual(replies);
+});
+
+test.each<readonly [string, unknown]>([
+  SELECTING,
+  ["HSET doc n 1; FT.SEARCH index * NOCONTENT", [1, [1, "doc"]]],
+])("with one group, %s follows a lost write", (later, replies) => {
+  const cluster = new RedisCluster();
+  cluster.lead(1);
+  expect(cluster.connect(1).call("FT.CREATE", "index", "SCHEMA", "n", "NUMERIC")).toBe("OK");
+  cluster.pass(ELECTION_MS);
+  expect(repliesBehindLostWrite(cluster, later)).toEqual(replies);
+});
+
+test.each([
+  [`LPOS ${LIST} x`, "longReads", COPIED_A_TURN + 1],
+  [`LREM ${LIST} 0 x`, "longWrites", 1],
+] as const)("a long %s that has found nothing follows a lost write", (later, form, reply) => {
+  const cluster = newGatheredCluster();
+  cluster.connect(1).call("RPUSH", LIST, ...Array<string>(COPIED_A_TURN + 1).fill("old"));
+  const run = jest.spyOn(cluster.node(1).evaluators[1]![form], "run");
+  expect(repliesBehindLostWrite(cluster, later)).toEqual([reply]);
+  expect(run).toHaveBeenCalled();
+});
+
+test("a command that waits for earlier ones does not wait for the messages behind them", () => {
+  const cluster = newGatheredCluster();
+  const [client, publisher] = [cluster.connect(1), cluster.connect(1)];
+  client.call("HELLO", 3);
+  client.call("SUBSCRIBE", "news");
+  cluster.hosts.arrives = (batch) => {
+    Object.assign(batch, { messages: batch.messages.filter(({ group }) => group !== 2) });
+    return true;
+  };
+  client.sendAll(["INCR", A], ["WAIT", 0, 0], ["SET", C, 1]);
+  publisher.sendAll(["INCR", B], ["PUBLISH", "news", "late"]);
+  cluster.settle();
+  expect(cluster.connect(1).call("GET", C)).toBe("1");
+  expect(publisher.taken()).toEqual([]);
+});
+
+test("after a PUBLISH behind messages of other groups, a write waits for its own group", () => {
+  const cluster = newGatheredCluster();
+  const client = cluster.connect(1);
+  client.call("HELLO", 3);
+  client.call("SUBSCRIBE", "news");
+  for (const key of [B, C]) cluster.connect(1).sendAll(["INCR", key], ["PUBLISH", "news", key]);
+  const waitFor = jest.spyOn(cluster.node(1).evaluator, "waitFor");
+  client.sendAll(["PUBLISH", "other", "text"], ["INCR", A]);
+  cluster.settle();
+  expect(waitFor).toHaveBeenCalled();
+  expect(client.taken().slice(-2)).toEqual([0, 1]);
+});
