@@ -1,6 +1,7 @@
 // INFO, TIME and LOLWUT.
 import type { Steps } from "../../../../database/kv/index";
 import type { ContextWith } from "../../table/context";
+import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import { ERR_NOT_INTEGER } from "../../errors";
 import { clusterShownTo } from "../cluster/shown-cluster";
 import { writeReply } from "../nested-replies";
@@ -34,6 +35,7 @@ export function* info(context: InfoContext): Steps {
   const sections = sectionsOf(words);
   const keyspace = sections.has("keyspace") ? yield* countAllKeys(context) : undefined;
   if (sections.has("memory")) yield* refreshLibraries(context);
+  if (context.server.storage.hasFailed === true) return reply.error(ERR_NOT_PROPOSED);
   // StackExchange.Redis would send no write to a replica.
   const asMaster = clusterShownTo(context) === "none";
   yield* (
