@@ -5,7 +5,7 @@ import type { FeedCondition, FeedReport } from "../../../database/facade/index";
 import { jsonCodec } from "../../../database/dispatch/index";
 import type { Operation } from "../../../database/dispatch/index";
 import { FEED_LIST_ROW, FeedList, loaded } from "../../../database/kv/index";
-import type { Evaluator, Feed } from "../../../database/kv/index";
+import type { Evaluator, Feed, Placement } from "../../../database/kv/index";
 import { bytesOfRuns, stateKey, stateOf } from "./feed-state";
 import type { FeedState } from "./feed-state";
 import { isUsable } from "./feed-stream";
@@ -29,7 +29,11 @@ export interface GroupPart {
 export interface GroupStatus {
   readonly list: ByteString | null;
   readonly parts: readonly GroupPart[];
+  /** All groups that the leader knows. Older releases do not tell them. */
+  readonly groups?: readonly number[];
 }
+
+export type StatusOperation = Operation<{ readonly group: number }, GroupStatus>;
 
 export function outboxParts({ feeds, hlc }: Evaluator): GroupPart[] {
   return feeds.outboxes.map(({ feed, bytes, oldestMs, isOverflowing }) => ({
@@ -47,23 +51,25 @@ export function streamPart(
   return { id, entries, bytes: bytesOfRuns(runs), gaps, lastGapMs, isBlocked };
 }
 
-export const GROUP_STATUS: Operation<{ readonly group: number }, GroupStatus> = {
-  name: "feed.status",
-  kind: "read",
-  codec: jsonCodec(),
-  targets: ({ group }) => [{ group }],
-  *run(rows, { group }) {
-    const evaluator = rows.withKeys();
-    const list = yield* loaded(() => evaluator.session.get(FEED_LIST_ROW));
-    const parts = outboxParts(evaluator);
-    for (const feed of FeedList.decode(list).feeds) {
-      if (rows.groupOf(stateKey(feed)) !== group) continue;
-      const state = stateOf(feed, yield* loaded(() => rows.get(stateKey(feed))));
-      parts.push(streamPart(state, !isUsable(storedStream(evaluator, feed))));
-    }
-    return { list, parts };
-  },
-};
+export function statusOperation(placement: Pick<Placement, "all">): StatusOperation {
+  return {
+    name: "feed.status",
+    kind: "read",
+    codec: jsonCodec(),
+    targets: ({ group }) => [{ group }],
+    *run(rows, { group }) {
+      const evaluator = rows.withKeys();
+      const list = yield* loaded(() => evaluator.session.get(FEED_LIST_ROW));
+      const parts = outboxParts(evaluator);
+      for (const feed of FeedList.decode(list).feeds) {
+        if (rows.groupOf(stateKey(feed)) !== group) continue;
+        const state = stateOf(feed, yield* loaded(() => rows.get(stateKey(feed))));
+        parts.push(streamPart(state, !isUsable(storedStream(evaluator, feed))));
+      }
+      return { list, parts, groups: placement.all.map((site) => site.group) };
+    },
+  };
+}
 
 /** The header of a feed's stream, whether or not it is locked or has expired. */
 export function storedStream(
@@ -105,15 +111,18 @@ export function reportOf(
   };
 }
 
-/** `statuses` begins with that of group 1. undefined stands for a group that has not answered. A standby does not know the outboxes. */
+/** `statuses` are those of the groups `asked`, group 1 first. undefined stands for a missing answer. A standby does not know the outboxes. */
 export function reportsOf(
+  asked: readonly number[],
   statuses: readonly (GroupStatus | undefined)[],
   isStandby: boolean,
 ): readonly FeedReport[] | undefined {
   const answered = statuses.filter((status) => status !== undefined);
   if (answered.length === 0) return undefined;
   const parts = answered.flatMap((status) => status.parts);
+  // This node's catalog may be late.
+  const areAll = answered.every(({ groups = [] }) => groups.every((group) => asked.includes(group)));
   return FeedList.decode(answered[0]!.list).feeds.map((feed) =>
-    reportOf(feed, parts, !isStandby && answered.length === statuses.length),
+    reportOf(feed, parts, !isStandby && areAll && answered.length === statuses.length),
   );
 }

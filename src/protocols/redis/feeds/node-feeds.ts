@@ -15,8 +15,8 @@ import { deliveryOperation } from "./delivery";
 import type { Delivery, Receipt } from "./delivery";
 import { exceedsLimits, stateKey, stateOf } from "./feed-state";
 import type { StreamLimits } from "./feed-state";
-import { GROUP_STATUS, outboxParts, reportOf, reportsOf, storedStream, streamPart } from "./feed-status";
-import type { GroupPart, GroupStatus } from "./feed-status";
+import { outboxParts, reportOf, reportsOf, statusOperation, storedStream, streamPart } from "./feed-status";
+import type { GroupPart, GroupStatus, StatusOperation } from "./feed-status";
 import { breakOf, isUsable } from "./feed-stream";
 
 /** Every feed is looked at once a second. */
@@ -56,6 +56,7 @@ export class NodeFeeds implements CarrierScope, Feeds {
   led: readonly FeedReport[] = [];
   readonly pages = new Allowance(MAX_PAGES_BYTES);
   readonly kept = new Allowance(MAX_KEPT_BYTES);
+  private readonly status: StatusOperation;
   private readonly carriers = new Map<Outbox, Carrier>();
   /** The ids of the feeds whose streams are being repaired or trimmed. */
   private readonly inUpkeep = new Set<ByteString>();
@@ -76,8 +77,9 @@ export class NodeFeeds implements CarrierScope, Feeds {
       recoveredMs,
       limitsOf: (feed, list) => this.limitsOf(feed, list),
     });
+    this.status = statusOperation(database.options.placement);
     operations?.register(this.delivery);
-    operations?.register(GROUP_STATUS);
+    operations?.register(this.status);
     database.feeds = this;
   }
 
@@ -217,10 +219,11 @@ export class NodeFeeds implements CarrierScope, Feeds {
     } as const;
     const statuses: (GroupStatus | undefined)[] = all.map(() => undefined);
     let open = all.length;
-    all.forEach(({ group }, at) =>
-      this.runner.run(GROUP_STATUS, { group }, options, (outcome) => {
+    const asked = all.map(({ group }) => group);
+    asked.forEach((group, at) =>
+      this.runner.run(this.status, { group }, options, (outcome) => {
         if (outcome.kind === "done") statuses[at] = outcome.value;
-        if (--open === 0) done(reportsOf(statuses, standby !== undefined));
+        if (--open === 0) done(reportsOf(asked, statuses, standby !== undefined));
       }),
     );
   }

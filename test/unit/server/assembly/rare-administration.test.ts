@@ -206,6 +206,17 @@ test("a checkpoint has a shard that was added while its node was down", () =>
     expect(await cluster.send(late, `DEL ${KEYS}`)).toBe(6);
   }));
 
+test("a node that has not heard of a new shard does not call a feed current", () =>
+  inCluster({ nodes: 3, config: { shards: 1 } }, async (cluster, leader) => {
+    const late = cluster.members.find((member) => member !== leader)!;
+    expect(await cluster.send(leader, "FEED CREATE all MATCH *")).toBe("OK");
+    late.node!.shards.catalog.stop();
+    await leader.inProcess((node) => node.cluster!.administered.shards.add());
+    expect(late.node!.shards.placement.all).toHaveLength(1);
+    expect(await cluster.send(leader, "FEED LIST")).toEqual([expect.arrayContaining(["current"])]);
+    expect(await cluster.send(late, "FEED LIST")).toEqual([expect.arrayContaining(["unknown"])]);
+  }));
+
 test("a node without its gRPC port cannot join", () =>
   inCluster({}, async (cluster) => {
     const second = new Member(2, cluster);
