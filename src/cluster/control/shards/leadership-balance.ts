@@ -1,7 +1,7 @@
 // Spreads the leadership of many groups over the nodes, because leaders do most of the work. This runs in an upgraded cluster, until
 // its operator turns the balancer on or off.
 //
-// Every node knows the leader of each group. One that leads at least two groups more than another node hands some over:
+// Every node knows the leader of each group. The node that leads most hands some over, if it leads at least two more than another:
 //
 //   node 1 leads 1, 2, 3      node 2 none     node 3 none     node 1 hands group 3 to node 2
 //   node 1 leads 1, 2         node 2 leads 3  node 3 none     node 1 hands group 2 to node 3
@@ -47,12 +47,16 @@ export class LeadershipBalance extends Periodic {
       this.candidate = 0;
       return;
     }
-    const [least] = [...led].sort(([, one], [, other]) => one - other);
+    const ranked = [...led].sort(([node, count], [otherNode, other]) => count - other || node - otherNode);
+    const [least] = ranked;
     this.candidate = least?.[0] ?? 0;
     if (least === undefined || this.candidate !== candidate) return;
-    const surplus = Math.floor(((led.get(self) ?? 0) - least[1]) / 2);
-    const wanted = Math.min(surplus, MAX_AT_ONCE);
-    if (wanted > 0) handovers.handOver([...groups].reverse(), candidate, wanted);
+    const [busiest, most] = ranked.at(-1)!;
+    if (busiest !== self || most - least[1] < 2) return;
+    // If either node passed the average, groups would have to move twice.
+    const average = ranked.reduce((sum, [, count]) => sum + count, 0) / ranked.length;
+    const surplus = Math.floor(Math.min(most - average, average - least[1], MAX_AT_ONCE));
+    handovers.handOver([...groups].reverse(), candidate, Math.max(1, surplus));
   }
 
   /** The number of groups that each possible leader leads. undefined if a group has no leader. */

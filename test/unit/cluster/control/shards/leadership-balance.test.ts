@@ -8,9 +8,10 @@ const LOOK_MS = 2000;
 const NODES = [1, 2, 3];
 
 /** `leaders` has the leader of each group, and changes when one is handed over. */
-function scene(leaders: number[], down: readonly number[] = [], lag = 0) {
+function scene(leaders: number[], down: readonly number[] = [], lag = 0, handedOver = (): void => undefined) {
   let nowMs = 0;
   const looks: (() => void)[] = [];
+  const handovers: [at: number, to: number][] = [];
   const scheduler = new TestScheduler();
   scheduler.after = (_ms, look) => {
     looks.push(look);
@@ -31,7 +32,8 @@ function scene(leaders: number[], down: readonly number[] = [], lag = 0) {
       },
       progress: new Map(NODES.map((node) => [node, { match: 1000 - lag, isAnswering: true }])),
       transferLeadership(to: number): boolean {
-        leaders[at] = to;
+        handovers.push([at, to]);
+        handedOver();
         return true;
       },
     }));
@@ -50,6 +52,7 @@ function scene(leaders: number[], down: readonly number[] = [], lag = 0) {
     for (let round = 0; round < rounds; round++) {
       nowMs += LOOK_MS;
       for (const look of looks.splice(0)) look();
+      for (const [at, to] of handovers.splice(0)) leaders[at] = to;
     }
     return NODES.map((node) => leaders.filter((leader) => leader === node).length);
   };
@@ -70,4 +73,18 @@ test("nodes that are down or lag get nothing, and nothing moves during an electi
   expect(scene([1, 1, 1, 1], [3])(20)).toEqual([2, 2, 0]);
   expect(scene([1, 1, 1], [], 500)(20)).toEqual([3, 0, 0]);
   expect(scene([1, 1, 1, 0])(20)).toEqual([3, 0, 0]);
+});
+
+test.each([
+  [[6, 0, 0], 4],
+  [[8, 0, 0], 5],
+  [[16, 0, 0], 10],
+  [[2, 2, 0], 1],
+  [[6, 6, 0], 4],
+])("nodes that lead %j groups hand over only %i", (before, needed) => {
+  const leaders = before.flatMap((count, at) => Array<number>(count).fill(at + 1));
+  const handedOver = jest.fn();
+  const counts = scene(leaders, [], 0, handedOver)(10);
+  expect(handedOver).toHaveBeenCalledTimes(needed);
+  expect(Math.max(...counts) - Math.min(...counts)).toBeLessThan(2);
 });
