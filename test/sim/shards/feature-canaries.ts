@@ -1,9 +1,11 @@
-// Canaries of scripts, search, tables and documents, and of machines that stay half broken.
+// Canaries of scripts, pipelines, backups, search, tables and documents, and of machines that stay half broken.
 import { StoredContainer } from "../../../src/protocols/redis/commands/json/stored-container";
 import { StaleBuckets } from "../../../src/protocols/redis/commands/time-series/rule-buckets";
 import * as rules from "../../../src/protocols/redis/commands/time-series/rules";
+import { WriteOrder } from "../../../src/protocols/redis/path/execution/write-order";
 import { SpanningCommand } from "../../../src/protocols/redis/path/spanning/spanning-command";
 import type { Rows } from "../../../src/database/dispatch/index";
+import * as cuts from "../../../src/cluster/control/backups/backup-cut";
 import * as probe from "../../../src/cluster/peers/connecting/probe";
 import { NodeTime } from "../../../src/raft/host/time/node-time";
 import { Backlog } from "../../../src/database/search/replicas/backlog";
@@ -16,6 +18,7 @@ import { before } from "../hooks";
 
 const nothing = (): void => undefined;
 const noSteps = (): Iterable<never> => [];
+const ownBatch: WriteOrder["batchFor"] = (_, sequence) => sequence;
 
 /** Four of five such changes of rows are lost when items are written. */
 function losing(method: "put" | "delete", space: number): ClusterSabotage {
@@ -31,6 +34,8 @@ function losing(method: "put" | "delete", space: number): ClusterSabotage {
 }
 
 const run = Reflect.get(Evaluation.prototype, "run");
+const { cutAllGroups } = cuts;
+const cutByCatalog: typeof cutAllGroups = (id, options) => cutAllGroups(id, { ...options, sites: [] });
 
 export const FEATURE_CANARIES: readonly Canary[] = [
   replacing(
@@ -44,6 +49,10 @@ export const FEATURE_CANARIES: readonly Canary[] = [
       run.call(this);
     },
   ),
+  ...needing("lost-rounds", [
+    replacing("a read outlasts the lost write before it", WriteOrder.prototype, "batchFor", ownBatch),
+  ]),
+  ...needing("backups", [replacing("a backup trusts a late catalog", cuts, "cutAllGroups", cutByCatalog)]),
   ...needing<Canary>("searches", [
     replacing("an index misses the entries of the log", Backlog.prototype, "keep", nothing),
     replacing(

@@ -16,6 +16,7 @@ import type { KeyBorders } from "../../../src/database/routing/index";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { addressOfNode } from "../cluster/nodes/node-links";
 import { Actor } from "../cluster/simulated-cluster";
+import { FIRST_GROUPS } from "./shard-keys";
 import type { ShardWorld } from "./shard-world";
 
 type Name = BackupOperation;
@@ -78,8 +79,14 @@ export class ShardBackups extends Actor<ShardWorld> {
     const { world } = this;
     const id = `backup-${++this.begun}`;
     const acknowledged = world.bank.ledger.committed.length;
-    const begun = await call(world, this.random.pick(world.nodes), "beginBackup", { id });
+    // Only a move can remove a shard.
+    const fewest = world.swarm.has("moves") ? 1 : world.operator?.acknowledged || FIRST_GROUPS.length;
+    const isLate = world.swarm.has("late-catalog") && (this.begun <= 2 || this.random.chance(0.5));
+    const begun = await call(world, isLate ? world.nodes[2]! : this.random.pick(world.nodes), "beginBackup", {
+      id,
+    });
     if (begun === undefined) return;
+    assert(begun.shards.length >= fewest, "a backup has all shards");
     const { views, level, clockMs, clockCounter } = begun;
     const files = new Map<string, Buffer>();
     const shards: Manifest["shards"][number][] = [];

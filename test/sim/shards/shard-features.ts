@@ -42,6 +42,8 @@ const SEVERAL_SHARDS = {
   "forgetful-homes": { chance: 0.4 },
   "wrong-clock": { chance: 0.3 },
   "last-blackout": { chance: 0.1 },
+  /** Node 3 has the entries of shard 1, but reads each catalog up to seconds late, also the first. */
+  "late-catalog": { chance: 0.12, needs: ["wide-limits"] },
 } satisfies Features;
 
 const MOVING_KEYS = {
@@ -61,6 +63,9 @@ export const TRANSACTION_FEATURES = {
   subscribers: { chance: 0.2 },
   /** New groups only get empty slots, as with `basalt shards add`. */
   "new-groups": { chance: 0.2 },
+  /** The leader of all groups is cut off again and again, just when it gets pipelines. */
+  "lost-rounds": { chance: 0.3, needs: ["wide-limits"], excludes: ["crowds"] },
+  backups: { chance: 0.9, needs: ["late-catalog"] },
 } satisfies Features;
 
 export const MOVE_FEATURES = {
@@ -89,6 +94,7 @@ export const SHARD_FEATURES = {
   documents: { chance: 0.2, excludes: ["searches", "feed"] },
   crowds: { chance: 0.5, excludes: ["searches", "feed"] },
   exports: { chance: 0.3, excludes: ["searches", "feed"] },
+  "lost-rounds": { chance: 0.05, excludes: ["searches", "feed"] },
   subscribers: { chance: 0.3 },
   bank: { chance: 0.25 },
   tables: { chance: 0.15 },

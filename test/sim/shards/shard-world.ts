@@ -111,6 +111,8 @@ export class ShardWorld extends SimulatedCluster {
   private readonly nodeOperator: ClusterOperator | undefined;
   private readonly forwarded = new ForwardedOperations();
   private readonly isShort: boolean;
+  /** It has a fault of its own, which needs a cluster that serves. So its network is fair, and random faults begin late. */
+  private readonly isGentle: boolean;
   private readonly firstShards: number;
   private snapshots = 0;
   /** For the picture of a failure with one shard: the fate of each batch, and the time of each step. */
@@ -126,6 +128,7 @@ export class ShardWorld extends SimulatedCluster {
     const isSharded = !swarm.has("one-shard");
     const isShort = (swarm.has("moves") || swarm.has("replicas")) && !swarm.has("long");
     [this.isSharded, this.isShort] = [isSharded, isShort];
+    this.isGentle = !isShort && (swarm.has("lost-rounds") || swarm.has("late-catalog"));
     this.keys = isSharded ? SHARD_KEYS : ALL_KEYS;
     this.firstShards = isSharded && !swarm.has("growth") ? FIRST_GROUPS.length : 1;
     const limits = {
@@ -137,8 +140,8 @@ export class ShardWorld extends SimulatedCluster {
     };
     this.records = new RunRecords(this, limits);
     this.history = this.records.history;
-    const weather =
-      isScripted || swarm.has("many-moves") ? FAIR_WEATHER : randomWeather(swarm.random("weather"));
+    const isFair = isScripted || this.isGentle || swarm.has("many-moves");
+    const weather = isFair ? FAIR_WEATHER : randomWeather(swarm.random("weather"));
     this.network = new Network(
       this.agenda,
       swarm.random("network"),
@@ -238,7 +241,7 @@ export class ShardWorld extends SimulatedCluster {
       clients: this.isShort ? 3 : random.pick([4, 8]),
       thinkMs: random.pick(isSharded ? [40, 100] : [150, 500, 800]),
       latencyMs: random.pick([0.3, 2]),
-      patienceMs: random.pick([600, 2500]),
+      patienceMs: random.pick(swarm.has("lost-rounds") ? [4000] : [600, 2500]),
       workload: this.commands,
       pipelined: isSharded ? pipelined : undefined,
       note: (text) => this.note(text),
@@ -291,6 +294,7 @@ export class ShardWorld extends SimulatedCluster {
         this.access.watch(process);
         if (swarm.has("laggard") && agenda.nowMs < LAGGING_MS)
           agenda.after(LAGGING_MS - agenda.nowMs, mute({ process }, 1, [3], true));
+        if (swarm.has("late-catalog") && process.node.nodeId === 3) this.faults.delayCatalog(process);
         for (const part of this.parts) part.watch?.(process);
         this.options.sabotage?.(process);
       },
@@ -353,6 +357,7 @@ export class ShardWorld extends SimulatedCluster {
     if (this.standby !== undefined) return 4000;
     if (this.onlyClients !== undefined) return this.isShort ? 4000 : 8000;
     if (this.isShort) return SHORT_MS;
+    if (this.isGentle) return 6000;
     return this.swarm.random("length").pick(this.isSharded ? [3000, 5000, 10_000] : [8000, 12_000, 25_000]);
   }
 
@@ -364,7 +369,8 @@ export class ShardWorld extends SimulatedCluster {
       if (isShort) await this.runUntil("the cluster is founded", () => this.isFounded);
       else if (this.tables !== undefined) await this.tables.prepare();
       await this.standby?.prepare();
-      this.faults.start();
+      if (this.isGentle) this.agenda.after(0.7 * mainMs, () => this.faults.start());
+      else this.faults.start();
       for (const part of this.parts) part.start?.(mainMs);
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);

@@ -3,17 +3,19 @@
 // A delicate step lasts a millisecond, so a random time seldom meets it. Therefore many runs lay an ambush at a few of the product's
 // marks: a fault strikes the node that has just reached one.
 import type { SeededRandom } from "../../../../src/base/primitives/index";
+import { around } from "../../hooks";
 import { Strikes } from "../../strikes";
 import type { FaultKind } from "../../strikes";
 import type { Figures } from "../../swarm";
 import { ledGroups } from "./fault";
-import type { FaultSurroundings, Strike, Target } from "./fault";
+import type { FaultSurroundings, Running, Strike, Target } from "./fault";
 import { MACHINE_FAULTS } from "./machine-faults";
-import { NETWORK_FAULTS } from "./network-faults";
+import { NETWORK_FAULTS, cutOneWay } from "./network-faults";
 
 const FAULTS = [...MACHINE_FAULTS, ...NETWORK_FAULTS];
 const HICCUPS = FAULTS.filter(([name]) => name === "mute group" || name === "lagging link");
 const HICCUP_MS = 120;
+const LATE_CATALOG_MS = 4000;
 /** Each series of strikes uses one of a fault's weights. */
 const WEIGHT_AT = { fault: 0, aimed: 0, ambush: 1, lasting: 2 } as const;
 /** How long clients hurry after a fault. */
@@ -95,6 +97,23 @@ export class ClusterFaults {
     const node = this.isCalm ? undefined : this.victim(random);
     if (node !== undefined)
       random.pick(HICCUPS)[2](this.strikeAt(node, random, random.between(10, HICCUP_MS)));
+  }
+
+  cutOff(node: Target, random: SeededRandom): void {
+    cutOneWay(this.strikeAt(node, random, 0), random.pick(["out", "both"] as const));
+  }
+
+  /** Each read of the catalog is slow, except in a calm. */
+  delayCatalog({ life, assembled }: Running): void {
+    const { swarm, agenda } = this.surroundings;
+    const [{ catalog }, random] = [assembled.shards, swarm.random(`catalog ${agenda.step}`)];
+    around(catalog, "refresh", (refresh, done) => {
+      if (this.isCalm) return refresh(done);
+      const end = (): void => life.post(0, () => catalog["isStopped"] || refresh(done));
+      this.ends.add(end);
+      const leastMs = assembled.shards.placement.hasRoutes ? 0 : 0.75 * LATE_CATALOG_MS;
+      this.later(random.between(leastMs, LATE_CATALOG_MS), () => this.ends.delete(end) && end());
+    });
   }
 
   private hiccupLater(random: SeededRandom): void {
