@@ -89,6 +89,8 @@ export interface GroupReport extends RaftStatus {
   readonly isHandingOver: boolean;
   /** The voters that should not lead, because their disks are much slower than the others. */
   readonly slowVoters: readonly NodeId[];
+  /** The other voters that would not campaign, because their clocks differ from those of a quorum. */
+  readonly wrongClockVoters: readonly NodeId[];
   /** Time since the leader's last heartbeat. undefined if there was none since this node has started. */
   readonly lastContactMs: number | undefined;
 }
@@ -131,7 +133,7 @@ export interface GroupSurroundings {
   readonly storage: Storage;
   readonly clock: Clock;
   readonly clocks: PeerClocks;
-  readonly time: Pick<NodeTime, "isKnown">;
+  readonly time: Pick<NodeTime, "isKnown" | "readMachine">;
   readonly random: RandomSource;
   readonly timing: GroupTiming;
   readonly tickMs: number;

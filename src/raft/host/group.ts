@@ -128,6 +128,9 @@ export class RaftGroup implements GroupHandle {
       slowVoters: state.voters
         .filter((id) => surroundings.slowDisks.shouldNotLead(id, state))
         .map(nodeOfReplica),
+      wrongClockVoters: state.voters
+        .filter((id) => surroundings.clocks.isOffAt(id, state, surroundings.time))
+        .map(nodeOfReplica),
       lastContactMs: heartbeatMs === undefined ? undefined : nowMs - heartbeatMs,
     };
   }
@@ -182,7 +185,7 @@ export class RaftGroup implements GroupHandle {
 
   /**
    * Starts to hand leadership to another voter. Returns false if this node does not lead, is already handing over, or
-   * `to` is not another voter or is among the `slowVoters` of the report.
+   * `to` is not another voter or is among the `slowVoters` or `wrongClockVoters` of the report.
    */
   transferLeadership(to: NodeId): boolean {
     if (this.failed || !this.leadership.transfer(memberOn(this.replicaConfiguration, to))) return false;

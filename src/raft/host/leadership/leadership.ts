@@ -239,8 +239,12 @@ export class Leadership {
 
   private maySucceed(member: NodeId): boolean {
     const { configuration } = this;
-    const { slowDisks } = this.scope.surroundings;
-    return configuration.voters.includes(member) && !slowDisks.shouldNotLead(member, configuration);
+    const { slowDisks, clocks, time } = this.scope.surroundings;
+    return (
+      configuration.voters.includes(member) &&
+      !slowDisks.shouldNotLead(member, configuration) &&
+      !clocks.isOffAt(member, configuration, time)
+    );
   }
 
   private mostAdvancedVoter(): NodeId {

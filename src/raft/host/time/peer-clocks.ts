@@ -12,7 +12,7 @@ import { VoteResult, jointVote } from "../../core/index";
 import type { ConfState, NodeId } from "../../core/index";
 import type { PeerBatch } from "../messages/transport";
 import { MAX_OFFSET_MS } from "./node-time";
-import type { Reading } from "./node-time";
+import type { NodeTime, Reading } from "./node-time";
 
 /** Older measurements are ignored, because clocks get corrected. */
 const MAX_AGE_MS = 10_000;
@@ -105,6 +105,26 @@ export class PeerClocks {
       if (this.isFar(nodeOfReplica(id))) far.set(id, this.readingOf(nodeOfReplica(id))!);
     }
     return [...far.values()].some((candidate) => hasMajority(candidate, far, configuration));
+  }
+
+  /** The same for another member's clock. That member would not campaign if it were asked to. */
+  isOffAt(member: NodeId, configuration: ConfState, time: Pick<NodeTime, "readMachine">): boolean {
+    if (this.areAllNear || !this.isFar(nodeOfReplica(member))) return false;
+    const suspect = this.readingOf(nodeOfReplica(member))!;
+    const far = new Map<NodeId, Reading>();
+    for (const id of [...configuration.voters, ...configuration.votersOutgoing]) {
+      const node = nodeOfReplica(id);
+      const reading = node === this.nodeId ? time.readMachine() : this.recentReadingOf(node);
+      if (reading !== undefined && !agree(suspect, reading)) far.set(id, reading);
+    }
+    return [...far.values()].some((candidate) => hasMajority(candidate, far, configuration));
+  }
+
+  private recentReadingOf(node: NodeId): Reading | undefined {
+    const reading = this.readingOf(node);
+    return reading !== undefined && this.clock.monotonicMs() - reading.atMs <= MAX_AGE_MS
+      ? reading
+      : undefined;
   }
 
   /** Whether a clock has become wrong or right, compared with this node's, since the last call. */

@@ -215,8 +215,9 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
     const { logger } = this.options;
     const candidates = group.configuration.voters.filter((id) => this.counts(id));
     const matchOf = (id: number): number => group.progress.get(id)?.match ?? 0;
-    const [to] = candidates.sort((one, other) => matchOf(other) - matchOf(one));
-    if (to === undefined || !group.transferLeadership(to)) return;
+    candidates.sort((one, other) => matchOf(other) - matchOf(one));
+    const to = candidates.find((id) => group.transferLeadership(id));
+    if (to === undefined) return;
     logger.info({ to }, "the disk is short of space: this node hands leadership over to one with more");
   }
 }

@@ -216,3 +216,26 @@ test("a heartbeat after the last pulse binds its follower for a whole election t
     cluster.pass(TICK_MS);
   }
 });
+
+test("a member gets no leadership while its clock is wrong, because it would not campaign", () => {
+  const cluster = resting([1]);
+  const { group } = cluster.node(1);
+  cluster.node(2).clock.wall += 700;
+  cluster.pass(ELECTION_MS);
+  expect(group.transferLeadership(2)).toBe(false);
+  cluster.node(2).clock.wall -= 700;
+  cluster.pass(ELECTION_MS);
+  expect(group.transferLeadership(2)).toBe(true);
+  cluster.settle();
+  expect(ledBy(cluster, 2)).toBe(1);
+});
+
+test("if all clocks disagree, any member can get the leadership", () => {
+  const cluster = resting([1]);
+  cluster.node(2).clock.wall += 5000;
+  cluster.node(3).clock.wall -= 5000;
+  cluster.pass(ELECTION_MS);
+  expect(cluster.node(1).group.transferLeadership(2)).toBe(true);
+  cluster.settle();
+  expect(ledBy(cluster, 2)).toBe(1);
+});

@@ -102,6 +102,15 @@ test("a leader whose disk is short hands over, and refuses nothing meanwhile", (
   expect([1, 2, 3].map((node) => scene.refuses(node))).toEqual([false, false, false]);
 });
 
+test("it passes over a voter that may not lead", () => {
+  const scene = new Scene();
+  scene.cluster.node(2).clock.wall += 5000;
+  scene.cluster.pass(ELECTION_MS);
+  scene.measure(900, 9000, 9000);
+  scene.cluster.pass(ELECTION_MS);
+  expect(scene.cluster.node(3).group.status.leading).toBe(true);
+});
+
 test("after such a handover, it stops taking data without waiting for the new leader's next measurement", () => {
   const scene = new Scene();
   scene.measure(900, 9000, 9000);
