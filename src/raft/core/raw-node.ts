@@ -168,6 +168,12 @@ export class RawNode {
     return progress.state === ProgressState.replicate && progress.match === this.lastIndex;
   }
 
+  /** On the leader: whether the member was heard from since the last quorum check but one. */
+  isAnswering(id: NodeId): boolean {
+    const progress = this.raft.tracker.progress.get(id);
+    return progress !== undefined && (progress.recentActive || progress.wasActive);
+  }
+
   /** Starts an election without waiting for the timeout. */
   campaign(): void {
     step(this.raft, localMessage(MessageType.hup, NO_NODE));

@@ -123,7 +123,10 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
     const { node, configuration, surroundings } = this.scope;
     const { pulses, clock } = surroundings;
     const members = otherMembers(configuration, node.id);
-    const answering = members.filter((member) => !pulses.to(nodeOfReplica(member)).isSilent);
+    // Without ticks, the core would never learn that a silent member has ceased to answer.
+    const answering = members.filter(
+      (member) => !pulses.to(nodeOfReplica(member)).isSilent || node.isAnswering(member),
+    );
     const { lastIndex } = node;
     const isComplete =
       lastIndex === this.lastIndex &&

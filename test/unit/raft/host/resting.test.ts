@@ -239,3 +239,15 @@ test("if all clocks disagree, any member can get the leadership", () => {
   cluster.settle();
   expect(ledBy(cluster, 2)).toBe(1);
 });
+
+test("no group rests in the belief that a member answers which was busy and then hung", () => {
+  const cluster = resting([1]);
+  const leader = cluster.node(1);
+  cluster.isolate(2);
+  for (let signs = 0; signs < 50; signs++) {
+    cluster.pass(2 * TICK_MS);
+    leader.host.reportBusy(2);
+  }
+  cluster.pass(4 * ELECTION_MS);
+  expect([awake(leader), leader.group.progress.get(2)!.isAnswering]).toEqual([0, false]);
+});
