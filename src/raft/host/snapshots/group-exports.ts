@@ -65,8 +65,9 @@ export class GroupExports {
     );
   }
 
+  /** A snapshot that is being written counts, because only ticks would delete it. */
   get isEmpty(): boolean {
-    return this.exports.length === 0;
+    return this.exports.length === 0 && this.writtenIndex === undefined;
   }
 
   tick(): void {

@@ -375,3 +375,22 @@ describe("a member gets its snapshot", () => {
     expectRows(cluster.node(3), "a");
   });
 });
+
+test("an idle leader deletes a snapshot whose member has died while it was written", () => {
+  const { cluster, leader } = withLaggingMember();
+  const { groupSnapshots } = leader.storage;
+  const write = groupSnapshots.export.bind(groupSnapshots);
+  const release = jest.spyOn(groupSnapshots, "release");
+  let finish: (() => void) | undefined;
+  groupSnapshots.export = (group, options, done) =>
+    write(group, options, (result) => {
+      finish = () => done(result);
+    });
+  cluster.heal();
+  passUntil(cluster, () => finish !== undefined);
+  cluster.isolate(3);
+  cluster.pass(6 * ELECTION_MS);
+  finish!();
+  cluster.pass(11_000);
+  expect(release).toHaveBeenCalledTimes(1);
+});
