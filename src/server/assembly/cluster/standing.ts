@@ -71,6 +71,8 @@ export class Standing {
     const { replicas, network, clock } = this.options;
     const first = replicas[0]!.raft;
     this.noteAcceptance();
+    // A leader gets no heartbeats, so its last contact only grows older.
+    if (first.status.leading) return;
     const unheardMs =
       first.leader === 0 && network.clusterId !== "" ? clock.monotonicMs() - this.startedMs : 0;
     if ((first.report().lastContactMs ?? unheardMs) > SILENCE_MS && !this.isAsking) void this.ask();

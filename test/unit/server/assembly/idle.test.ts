@@ -60,3 +60,17 @@ test("the loss of a node keeps the others awake until it is back", () =>
     await cluster.untilHealthy();
     await cluster.until("all nodes are idle", () => isIdle(cluster));
   }));
+
+test("a leader that has been a follower does not keep asking whether it is excluded", () =>
+  whenIdle(async (cluster) => {
+    const old = cluster.leaderOf(1)!;
+    const next = cluster.members.find((member) => member !== old)!;
+    old.life!.post(0, () => void old.node!.shards.first.raft.transferLeadership(next.nodeId));
+    await cluster.until("the other node leads", () => cluster.leaderOf(1) === next);
+    const introduce = jest.spyOn(next.node!.cluster!.links, "introduce");
+    for (let seconds = 0; seconds < 10; seconds++) {
+      await cluster.send(next, "INCR key");
+      await cluster.sleep(1000);
+    }
+    expect([cluster.leaderOf(1)?.nodeId, introduce.mock.calls.length]).toEqual([next.nodeId, 0]);
+  }));
