@@ -234,7 +234,7 @@ export interface Storage extends RowStorage {
   readMetadata(name: string): ByteString | undefined;
   /**
    * `mayLag` is for values that only the next start reads, and whose loss harms no data. If the disk is slow, the call then returns
-   * before they are written.
+   * before they are written. If the disk fails, only the listener hears of it, so timers and messages may cause such a write.
    */
   writeMetadata(name: string, value: ByteString, urgency?: "mayLag"): void;
 

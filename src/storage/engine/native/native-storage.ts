@@ -159,7 +159,13 @@ export class NativeStorage implements Storage {
   }
 
   writeMetadata(name: string, value: ByteString, urgency?: "mayLag"): void {
-    this.guard(() => this.usable.writeMetadata(name, value, urgency === "mayLag"));
+    try {
+      this.guard(() => this.usable.writeMetadata(name, value, urgency === "mayLag"));
+    } catch (error) {
+      // The listener hears of the failure.
+      if (urgency !== "mayLag" || !(error instanceof BasaltError) || error.code !== "STORAGE_FAILED")
+        throw error;
+    }
   }
 
   groups(): number[] {

@@ -55,6 +55,14 @@ describe.each(["ioError", "noSpace", "readOnly"] as const)("a disk that fails wi
     expect(node.persistedIndex).toBe(0);
   });
 
+  test("a failed write of metadata that may lag is told only to the listener", async () => {
+    const write = (): void => node.storage.writeMetadata("name", "value", "mayLag");
+    node.storage.setFaults({ fail });
+    expect(write).not.toThrow();
+    await expect(node.until(() => false)).rejects.toMatchObject({ code: "STORAGE_FAILED" });
+    expect(write).not.toThrow();
+  });
+
   test("a failed write of metadata throws and ends the storage", async () => {
     node.storage.setFaults({ fail });
     expect(() => node.storage.writeMetadata("name", "value")).toThrow(
