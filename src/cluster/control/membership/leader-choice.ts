@@ -72,6 +72,7 @@ function voterNamed(target: TransferTarget, report: GroupReport, addressOf: Addr
 function obstacleTo(id: number, report: GroupReport, maxLag: number | undefined): string | undefined {
   if (id === report.id) return undefined;
   if (report.slowVoters.includes(id)) return `The disk of node ${id} is much slower than the others.`;
+  if (report.wrongClockVoters.includes(id)) return `The clock of node ${id} is wrong.`;
   if (maxLag === undefined) return undefined;
   if (report.progress.get(id)?.isAnswering !== true) return `Node ${id} does not answer.`;
   const lag = report.lastIndex - matchOf(id, report);

@@ -74,14 +74,21 @@ export class MemberChanges {
   }
 
   private nextStep(raft: RaftGroup, set: ReplicaSet, { term, readyIndex }: Attempt): MemberStep {
-    const { pendingChangeIndex, applied, progress } = raft.report();
+    const { pendingChangeIndex, applied, progress, slowVoters, wrongClockVoters } = raft.report();
     if (!raft.status.leading || raft.term !== term || pendingChangeIndex > applied) return { kind: "wait" };
     const isReady = (id: number): boolean => {
       const node = nodeOfReplica(id);
       const { isAnswering = false, match = 0 } = progress.get(node) ?? {};
       return id === raft.replicaId || (isAnswering && match >= readyIndex && this.options.isConnected(node));
     };
-    return nextMemberStep(set, { leader: raft.replicaId, configuration: raft.replicaConfiguration, isReady });
+    const mayLead = (id: number): boolean =>
+      ![...slowVoters, ...wrongClockVoters].includes(nodeOfReplica(id));
+    return nextMemberStep(set, {
+      leader: raft.replicaId,
+      configuration: raft.replicaConfiguration,
+      isReady,
+      mayLead,
+    });
   }
 
   /** Resolves with true when the change is applied. */

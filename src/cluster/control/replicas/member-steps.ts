@@ -14,6 +14,8 @@ export interface Members {
   readonly configuration: ConfState;
   /** The member answers, and has nearly all of the log. True for the leader. */
   readonly isReady: (id: number) => boolean;
+  /** Neither its disk nor its clock keeps the voter from taking over. */
+  readonly mayLead: (id: number) => boolean;
 }
 
 const WAIT: MemberStep = { kind: "wait" };
@@ -33,7 +35,7 @@ export function nextMemberStep(set: ReplicaSet, members: Members): MemberStep {
 }
 
 /** A voter goes only together with the promotion of its successor, and only if a majority of the remaining ones is ready. */
-function swap(set: ReplicaSet, { leader, configuration, isReady }: Members): MemberStep {
+function swap(set: ReplicaSet, { leader, configuration, isReady, mayLead }: Members): MemberStep {
   const { voters, learners } = configuration;
   const promoted = set.voters.filter((id) => learners.includes(id) && isReady(id));
   const rankOf = (id: number): number => Number(isReady(id)) + Number(id === leader);
@@ -42,7 +44,7 @@ function swap(set: ReplicaSet, { leader, configuration, isReady }: Members): Mem
     .sort((one, other) => rankOf(one) - rankOf(other))
     .slice(0, Math.max(0, voters.length + promoted.length - set.voters.length));
   if (surplus.includes(leader)) {
-    const to = set.voters.find((id) => voters.includes(id) && isReady(id));
+    const to = set.voters.find((id) => voters.includes(id) && isReady(id) && mayLead(id));
     if (to !== undefined) return { kind: "handOver", to };
   }
   const dismissed = surplus.filter((id) => id !== leader);

@@ -92,19 +92,16 @@ export class Failover {
     for (const { group, evaluator } of placement.all) {
       const led = ledGroups.find((each) => each.group === group);
       if (led === undefined || evaluator?.available !== true) continue;
-      const next = this.nextLeader(led, run, isLastAttempt);
-      if (next !== undefined) topology.view.handOver(group, next);
+      // A voter with a slow disk or a wrong clock is refused, and so are all after the first that is accepted.
+      for (const next of this.successors(led, run, isLastAttempt)) topology.view.handOver(group, next);
     }
     const leftMs = Math.max(0, Math.ceil(run.endMs - clock.monotonicMs()));
     const limitMs = this.leads || isLate ? SYNC_POLL_MS : Math.min(leftMs, LONGEST_PAUSE_MS);
     leaderWaits.changes.next(() => this.advance(run), limitMs);
   }
 
-  private nextLeader(
-    { group, lastIndex, syncedIndexes }: LedGroup,
-    run: Run,
-    mayLag: boolean,
-  ): number | undefined {
+  /** The best comes first. */
+  private successors({ group, lastIndex, syncedIndexes }: LedGroup, run: Run, mayLag: boolean): number[] {
     const { topology, placement } = this.options;
     // A member's role is that in group 1, and in all groups that are on every node.
     const voters = placement.nodesOf?.(group)?.voters;
@@ -112,7 +109,7 @@ export class Failover {
     const to = run.to === undefined || voters?.includes(run.to) === false ? undefined : run.to;
     const leastIndex = mayLag ? 0 : lastIndex - MAX_MISSING_ENTRIES;
     const syncedBy = (node: number): number => syncedIndexes.get(node) ?? 0;
-    const [best] = topology
+    return topology
       .others(topology.view.self)
       .filter(({ id, role, isConnected }) => {
         return (
@@ -122,7 +119,7 @@ export class Failover {
           (to === undefined || id === to)
         );
       })
-      .sort((one, other) => syncedBy(other.id) - syncedBy(one.id));
-    return best?.id;
+      .sort((one, other) => syncedBy(other.id) - syncedBy(one.id))
+      .map(({ id }) => id);
   }
 }

@@ -75,6 +75,7 @@ class FakeGroup {
       configurationIndex: index,
       pendingChangeIndex: index,
       slowVoters: [],
+      wrongClockVoters: [],
     };
   }
 

@@ -29,7 +29,12 @@ function stepIn({
 }: Scene): string {
   const set = { epoch: 2, settledEpoch: 1, voters: wanted, learners: wantedLearners, leaving: [] };
   const configuration = { voters, votersOutgoing, learners, learnersNext: [], autoLeave: true };
-  const step = nextMemberStep(set, { leader: 1, configuration, isReady: (id) => !down.includes(id) });
+  const step = nextMemberStep(set, {
+    leader: 1,
+    configuration,
+    isReady: (id) => !down.includes(id),
+    mayLead: () => true,
+  });
   if (step.kind === "handOver") return `hand over to ${step.to}`;
   return step.kind === "change"
     ? step.changes.map(({ type, nodeId }) => `${WORDS.get(type)} ${nodeId}`).join(", ")
