@@ -106,10 +106,10 @@ export class MemoryStorage extends MemoryReads implements Storage {
     return this.disk.metadata.get(name);
   }
 
-  writeMetadata(name: string, value: ByteString): void {
-    this.checkUsable();
-    if (!this.reaches("metadataWrite")) throw refusedAfterFailure();
-    this.disk.metadata.set(name, value);
+  writeMetadata(name: string, value: ByteString, urgency?: "mayLag"): void {
+    if (!this.hasFailed) this.checkUsable();
+    if (!this.hasFailed && this.reaches("metadataWrite")) this.disk.metadata.set(name, value);
+    else if (urgency !== "mayLag") throw refusedAfterFailure();
   }
 
   groups(): number[] {
