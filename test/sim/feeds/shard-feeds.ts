@@ -22,6 +22,8 @@ interface Write {
   readonly began: number;
   ended: number;
   outcome: "done" | "notRun" | "unknown";
+  /** From its key to the end of its request. */
+  words?: Words;
 }
 
 export class ShardFeeds extends RoamingClients {
@@ -93,7 +95,9 @@ export class ShardFeeds extends RoamingClients {
   }
 
   private write(commands: readonly Words[], next: () => void): void {
-    const isTransaction = commands[0]![0] === "MULTI";
+    const [isTransaction, all] = [commands[0]![0] === "MULTI", commands.flat()];
+    for (const [at, word] of all.entries())
+      Object.assign(this.writes.get(word) ?? {}, { words: all.slice(at - (all[0] === "EVAL" ? 2 : 1)) });
     this.send([["SELECT", this.random.pick(DATABASES)], ...commands], ([, ...replies]) => {
       commands.forEach((words, at) => {
         const outcome = outcomeOf(replies[isTransaction ? commands.length - 1 : at]);
@@ -173,22 +177,23 @@ export class ShardFeeds extends RoamingClients {
 
   private checkWrites(entries: readonly Entry[]): void {
     const positions = new Map<Write, number>();
-    for (const [at, { event, value = "", text }] of entries.entries()) {
+    for (const [at, { event, key, value = "", text }] of entries.entries()) {
       const isWrite = ["set", "append", "change", "mark"].includes(event!);
       const token = isWrite ? (text ?? value).match(/<\d+>/g)?.at(-1) : undefined;
       if (token === undefined) continue;
       const write = this.writes.get(token)!;
       // A node that has not heard of the feed does not name its commands. This one may be a RENAME.
-      if (event === "change" && positions.has(write)) continue;
+      if (event === "change" && (key !== write.words![0] || positions.has(write))) continue;
       assert(!positions.has(write), `write ${token} appears once`);
       assert(write.outcome !== "notRun", `write ${token}, which has not run, does not appear`);
       positions.set(write, at);
     }
-    for (const [token, write] of this.writes)
-      assert(
-        write.outcome !== "done" || positions.has(write),
-        `write ${token}, which is acknowledged, appears`,
-      );
+    for (const [token, write] of this.writes) {
+      if (write.outcome !== "done" || positions.has(write)) continue;
+      // Nor does such a node tell of a write that its own transaction flushes.
+      const next = write.words![2] === "FLUSHDB" ? positions.get(this.writes.get(write.words![5]!)!) : -1;
+      assert(entries[next ?? -1]?.event === "change", `write ${token}, which is acknowledged, appears`);
+    }
     for (const [earlier, first] of positions) {
       for (const [later, second] of positions) {
         const [one, other] = [entries[first]!, entries[second]!];
