@@ -79,7 +79,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
       storage: this.log,
       applied: this.applyWork.appliedIndex,
     });
-    this.history = new History(this.node, storage.readApplied(id));
+    this.history = new History(this.node, this.log, storage.readApplied(id));
     this.candidacy = new Candidacy(surroundings, this.node, this.applyWork, newcomer);
     this.leadership = new Leadership({
       surroundings,

@@ -1,4 +1,4 @@
-// Keeps the milestones of all groups (raft/host/log/history.ts) over a restart. They are only evidence, so the last ones may be lost.
+// Keeps the milestones of all groups (raft/host/log/history.ts) over a restart. A crash may lose the last ones, which are then read from the log.
 import { Layout, StoredFormat } from "../../../base/primitives/index";
 import type { Milestone } from "../../../raft/host/index";
 import { writeInBackground } from "../background-metadata";
@@ -25,9 +25,10 @@ export class StoredMilestones {
   /** Throws BasaltError CORRUPT_METADATA. */
   constructor(private readonly options: Needs<"replicas" | "storage">) {
     const record = options.storage.readMetadata(RECORD);
-    for (const { group, replica, milestones } of record === undefined ? [] : MILESTONES.decode(record)) {
-      const raft = options.replicas.find((each) => each.group === group)?.raft;
-      if (raft?.replicaId === replica) raft.history.restore(milestones);
+    const groups = record === undefined ? [] : MILESTONES.decode(record);
+    for (const { group, raft } of options.replicas) {
+      const stored = groups.find((each) => each.group === group && each.replica === raft.replicaId);
+      raft.history.restore(stored?.milestones ?? []);
     }
   }
 

@@ -8,10 +8,11 @@
 // Within one log, neither terms nor timestamps ever fall. So "entry 101 has term 6" contradicts "entry 120 has term 5". A replica keeps such
 // *milestones* for its last terms, because the entries may be long compacted when the other node returns. Timestamps tell logs apart whose
 // terms are equal.
+import { assert } from "../../../base/primitives/index";
 import { wholeBatchMs } from "../../../storage/engine/index";
 import type { AppliedRecord } from "../../../storage/engine/index";
 import { EntryType, MessageType } from "../../core/index";
-import type { Entry, Message, NodeId, RawNode } from "../../core/index";
+import type { Entry, Message, NodeId, RaftStorage, RawNode } from "../../core/index";
 
 /** A committed entry. */
 export interface Milestone {
@@ -35,6 +36,7 @@ export class History {
 
   constructor(
     private readonly node: RawNode,
+    private readonly log: RaftStorage,
     { index, term, hlcMs }: AppliedRecord,
   ) {
     // The record's timestamp is the latest one up to its index.
@@ -47,12 +49,14 @@ export class History {
     return [this.lastTimed, this.last].filter(({ term }) => term > 0);
   }
 
-  /** Takes the milestones of an earlier process. */
+  /** Takes the milestones of an earlier process. It may have ended before it stored the last ones, so these come from the log. */
   restore(stored: readonly Milestone[]): void {
+    const replayed = this.milestones;
     // With --fsync never, the log may have lost its end.
-    const kept = stored.filter(({ index }) => index <= this.node.lastIndex);
-    const later = this.milestones.filter(({ index }) => index > (kept.at(-1)?.index ?? 0));
-    this.milestones = [...kept, ...later].slice(-MAX_MILESTONES);
+    this.milestones = stored.filter(({ index }) => index <= this.node.lastIndex);
+    this.searchLog(Math.min(this.last.index, this.log.lastIndex()));
+    const later = replayed.filter(({ index }) => index > (this.milestones.at(-1)?.index ?? 0));
+    this.milestones = [...this.milestones, ...later].slice(-MAX_MILESTONES);
   }
 
   committed(entries: readonly Entry[]): void {
@@ -93,6 +97,30 @@ export class History {
     const shared = Math.min(entries.length, last.index - index);
     const sharedTerm = shared === 0 ? logTerm : entries[shared - 1]!.term;
     return sharedTerm !== last.term && this.contradicts([{ index: index + shared, term: sharedTerm, ms: 0 }]);
+  }
+
+  /** Adds the milestones after the newest one, up to the committed entry `end`. */
+  private searchLog(end: number): void {
+    const first = Math.max(this.log.firstIndex(), (this.milestones.at(-1)?.index ?? 0) + 1);
+    for (let index = this.nextCandidate(first, end); index <= end; index = this.nextCandidate(index + 1, end)) {
+      const entries = this.log.entries(index, index + 1, 1);
+      assert(typeof entries !== "string", "the search for milestones stays within the log");
+      this.note(entries[0]!);
+    }
+  }
+
+  /** The first index from `start` on that can be a milestone. A binary search skips the rest of a term that has both. */
+  private nextCandidate(start: number, end: number): number {
+    const newest = this.milestones.at(-1);
+    if (newest === undefined || newest.ms === 0) return start;
+    if (newest.term === this.last.term) return end + 1;
+    let [low, high] = [start, end + 1];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.node.termOrZero(middle) > newest.term) high = middle;
+      else low = middle + 1;
+    }
+    return low;
   }
 
   private note(entry: Entry): void {

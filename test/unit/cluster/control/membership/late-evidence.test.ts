@@ -17,7 +17,7 @@ test("a hello is judged again when the log is applied, and an objection may stay
       clock: cluster.member(1).clock,
       logger,
       object,
-      replicas: [{ group: 1, raft: { status, history: { latest: [] } } }],
+      replicas: [{ group: 1, raft: { status, history: { latest: [], restore: () => undefined } } }],
       memberLogs: { forgotten: () => (status.appliedIndex === 9 ? evidence : undefined) },
     } as never);
     expect(
