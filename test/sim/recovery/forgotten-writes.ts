@@ -13,10 +13,7 @@ export async function ownCopyOf(member: Member): Promise<unknown> {
   return client.send("GET", "balance").finally(client.close);
 }
 
-/**
- * Leaves all nodes off. `holder` has a balance of 100. `away` has missed the writes, and `restored` is back at a snapshot from before them, so
- * both have 0. The writes follow this number of elections.
- */
+/** Leaves all nodes off. `holder` has a balance of 100, written after the `elections`. `away` was down and `restored` is an old copy: both have 0. */
 export async function forgetWrites(cluster: BareCluster, elections = 0) {
   const holder = cluster.leaderOf(1)!;
   const [away, restored] = cluster.members.filter((member) => member !== holder) as [Member, Member];
@@ -32,6 +29,8 @@ export async function forgetWrites(cluster: BareCluster, elections = 0) {
   }
   for (let balance = 5; balance <= 100; balance += 5)
     assert((await cluster.send(holder, "INCRBY balance 5")) === balance, "two nodes take writes");
+  // Only the shard's next write stores the commit index, without which the holder would not apply the last one.
+  assert((await cluster.send(holder, "INCR {balance}next")) === 1, "two nodes take writes");
   await cluster.sleep(3000);
   for (const member of [holder, restored]) member.end("powerLoss");
   restored.disk = snapshot;
