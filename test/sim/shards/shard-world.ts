@@ -427,8 +427,8 @@ export class ShardWorld extends SimulatedCluster {
   protected override get isFounded(): boolean {
     const sites = this.processes[0]?.placement.all ?? [];
     if (this.firstShards > 1 && this.replicaOperator?.isPlaced === false) return false;
-    // The balancer may add a shard before the first ones are placed.
-    return sites.length >= this.firstShards && sites.every(({ leader }) => leader !== 0);
+    const removed = this.processes[0]?.shards.routes.catalog.groups.filter((each) => each.isRemoved) ?? [];
+    return sites.length + removed.length >= this.firstShards && sites.every(({ leader }) => leader !== 0);
   }
 
   private get figures(): Figures {
