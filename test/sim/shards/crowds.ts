@@ -35,7 +35,7 @@ export class Crowds extends RoamingClients<ShardWorld> {
   private hasFilled = false;
 
   start(): void {
-    this.every(MAX_PAUSE_MS, () => this.gather());
+    this.every(MAX_PAUSE_MS, () => this.world.clients.isCalm || this.gather());
   }
 
   /** A node has gone down. Another one gets a change of a user, which the first must learn at its start. */

@@ -31,7 +31,7 @@ export class Exporter extends RoamingClients<SimulatedCluster> {
   private readonly clients: LocalClient[] = [];
 
   start(): void {
-    this.every(MAX_PAUSE_MS, () => this.export());
+    this.every(MAX_PAUSE_MS, () => this.world.clients.isCalm || this.export());
   }
 
   override get hasEnded(): boolean {

@@ -91,7 +91,7 @@ export class ClusterClients {
   private visitors = 0;
   private lastProcess = 0;
   private lastValue = 0;
-  private isCalm = false;
+  isCalm = false;
   /** Clients send more than usual until this time. */
   private hurriedUntilMs = 0;
   private readonly transactionShare: number;
