@@ -28,7 +28,8 @@ export class StoredMilestones {
     const groups = record === undefined ? [] : MILESTONES.decode(record);
     for (const { group, raft } of options.replicas) {
       const stored = groups.find((each) => each.group === group && each.replica === raft.replicaId);
-      raft.history.restore(stored?.milestones ?? []);
+      // A lone node has nobody to contradict, and could not replace an old entry that is damaged.
+      if (stored !== undefined || !raft.isAlone) raft.history.restore(stored?.milestones ?? []);
     }
   }
 

@@ -102,7 +102,11 @@ export class History {
   /** Adds the milestones after the newest one, up to the committed entry `end`. */
   private searchLog(end: number): void {
     const first = Math.max(this.log.firstIndex(), (this.milestones.at(-1)?.index ?? 0) + 1);
-    for (let index = this.nextCandidate(first, end); index <= end; index = this.nextCandidate(index + 1, end)) {
+    for (
+      let index = this.nextCandidate(first, end);
+      index <= end;
+      index = this.nextCandidate(index + 1, end)
+    ) {
       const entries = this.log.entries(index, index + 1, 1);
       assert(typeof entries !== "string", "the search for milestones stays within the log");
       this.note(entries[0]!);

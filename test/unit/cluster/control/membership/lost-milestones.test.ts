@@ -29,7 +29,10 @@ test.each([
     await start(cluster, ...majority);
     expect(majority.map(milestonesOf)).toEqual(milestones);
     await start(cluster, holder);
-    await cluster.until("the holder knows of the conflict", () => holder.node!.cluster!.opponents.length === 2);
+    await cluster.until(
+      "the holder knows of the conflict",
+      () => holder.node!.cluster!.opponents.length === 2,
+    );
     expect(await ownCopyOf(holder)).toBe("100");
   }),
 );
