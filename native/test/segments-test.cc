@@ -45,11 +45,15 @@ void CompactLog(SampleEngine* engine) {
   CHECK(engine->WaitSynced());
 }
 
-void WaitForSize(SampleEngine* engine, uint64_t bytes) {
-  for (int look = 0; engine->engine().instances().segments.FileBytes() > bytes; look++) {
+void WaitUntil(SampleEngine* engine, const std::function<bool()>& is_reached) {
+  for (int look = 0; !is_reached(); look++) {
     CHECK(look < 6000 && !engine->engine().events().failed());
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
+}
+
+void WaitForSize(SampleEngine* engine, uint64_t bytes) {
+  WaitUntil(engine, [&] { return engine->engine().instances().segments.FileBytes() <= bytes; });
 }
 
 double Figure(SampleEngine* engine, const std::string& name) {
@@ -251,6 +255,36 @@ TEST(SegmentsInlineValuesWithoutUndoingAWrite) {
       engine.engine().ReclaimDeletions(UINT32_MAX);
       for (const auto& [other, value] : expected) CHECK(engine.Read(KeyOf(other)) == value);
     }
+  }
+}
+
+// The flushed rows still have the end of the deleted segment, whose number then goes to a segment of the log.
+TEST(SegmentsWhoseNumberIsUsedAgainAreReplayedWhole) {
+  for (const uint64_t writes : {1, 12}) {
+    TemporaryDirectory directory;
+    {
+      SampleEngine engine(SmallSegments(directory.path()));
+      const Segments& segments = engine.engine().instances().segments;
+      Fill(&engine, 1);
+      // This fills the open segment, so the next one has room for all later records.
+      CHECK(engine.Write({Put(KeyOf(1), std::string(kSegmentBytes, 'x'))}));
+      CHECK(engine.Write({DeleteRange(KeyOf(1), KeyOf(kKeys))}));
+      CompactLog(&engine);
+      WaitUntil(&engine, [&] { return segments.All().size() <= 2 && segments.All().back()->kind == SegmentKind::kValues; });
+      const std::string path = segments.All().back()->path;
+      CHECK(engine.engine().Checkpoint("copy", 1).ok() && engine.Write({Delete(KeyOf(0))}));
+      WaitUntil(&engine, [&] { return !std::filesystem::exists(path); });
+    }
+    uint64_t next_index = 0;
+    {
+      SampleEngine engine(SmallOptions(directory.path()));
+      for (uint64_t left = writes; left > 0; left--) CHECK(engine.Write({Put(KeyOf(0), std::string(1000, 'x'))}));
+      next_index = engine.next_index();
+    }
+    SampleEngine engine(SmallOptions(directory.path()));
+    std::vector<HeldEntry> entries;
+    CHECK(engine.next_index() == next_index);
+    CHECK(engine.engine().ReadEntries(kGroup, next_index - writes, next_index, 1 << 20, &entries).ok() && entries.size() == writes);
   }
 }
 

@@ -33,9 +33,7 @@ Status WriteAheadLog::Recover(uint64_t synced) {
   std::map<uint32_t, uint32_t> ends;
   Status status = ReadSegmentEnds(*instances_, &ends);
   const std::vector<SegmentHandle> files = segments.All();
-  for (const SegmentHandle& file : files) {
-    if (file->kind == SegmentKind::kLog && ends.contains(file->number)) end_ = AddressOf(file->number, ends[file->number]);
-  }
+  if (status.ok()) status = FindFlushedEnd(files, ends);
   first_replayed_ = SegmentOf(end_);
   for (const SegmentHandle& file : files) {
     if (end_ == 0 || !MayReplay(*file)) continue;
@@ -55,6 +53,24 @@ Status WriteAheadLog::Recover(uint64_t synced) {
   }
   // Their numbers may be used again, so their records must not stay in any file.
   return status.ok() ? segments.LimitSpares(0) : status;
+}
+
+// The highest segment with a row may be the wrong one. Example: the values in segment 8 are deleted, and a record of segment 7 deletes its row.
+// The next process gives the free number 8 to the log. Until a flush, each start finds the old row.
+Status WriteAheadLog::FindFlushedEnd(const std::vector<SegmentHandle>& files, const std::map<uint32_t, uint32_t>& ends) {
+  for (auto next = files.rbegin(); next != files.rend(); ++next) {
+    const Segment& file = **next;
+    if (file.kind != SegmentKind::kLog || !ends.contains(file.number)) continue;
+    const Address end = AddressOf(file.number, ends.at(file.number));
+    SegmentRecord unflushed;
+    Status status = end_ == 0 ? Status::OK() : SegmentReader(file.file.get(), instances_->segments.secret, end).Next(&unflushed);
+    if (status.ok()) end_ = end;
+    // Rows that name entries are certainly those of the log, so all earlier segments are flushed.
+    EntrySpans spans;
+    if (status.ok() || status.IsNotFound()) status = ReadEntrySpans(*instances_, file.number, &spans);
+    if (!status.ok() || !spans.empty()) return status;
+  }
+  return Status::OK();
 }
 
 Status WriteAheadLog::Settle(const Segment& segment, Address synced) {

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -67,6 +68,8 @@ class WriteAheadLog {
 
  private:
   Status Recover(uint64_t synced);
+  /** Sets `end_` to where the replay begins: the first of the `ends` that a record follows, or else the last. */
+  Status FindFlushedEnd(const std::vector<SegmentHandle>& files, const std::map<uint32_t, uint32_t>& ends);
   /** Makes the complete records after the synced mark durable. Their process was killed before it synced them, or its sync has failed. */
   Status Settle(const Segment& segment, Address synced);
   Status Replay(const Segment& segment);
