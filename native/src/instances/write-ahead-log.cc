@@ -17,6 +17,10 @@ constexpr size_t kMaxKeptRowBytes = size_t{16} << 20;
 
 Status StatusOf(const Outcome& outcome) { return outcome.ok() ? Status::OK() : Status::IOError(outcome.message()); }
 
+std::string PlaceOf(Address address) {
+  return "byte " + std::to_string(OffsetOf(address)) + " of segment " + std::to_string(SegmentOf(address));
+}
+
 }  // namespace
 
 Outcome WriteAheadLog::Open() {
@@ -34,7 +38,8 @@ Status WriteAheadLog::Recover(uint64_t synced) {
   Status status = ReadSegmentEnds(*instances_, &ends);
   const std::vector<SegmentHandle> files = segments.All();
   if (status.ok()) status = FindFlushedEnd(files, ends);
-  first_replayed_ = SegmentOf(end_);
+  const Address flushed = end_;
+  first_replayed_ = SegmentOf(flushed);
   for (const SegmentHandle& file : files) {
     if (end_ == 0 || !MayReplay(*file)) continue;
     if (status.ok() && file->number >= SegmentOf(synced)) status = Settle(*file, synced);
@@ -42,7 +47,10 @@ Status WriteAheadLog::Recover(uint64_t synced) {
   }
   if (status.ok()) status = ReadSegmentEnds(*instances_, &ends);
   if (!status.ok()) return status;
-  if (end_ < synced) return Status::Corruption("the raft log breaks off before its synced end");
+  if (end_ < synced) {
+    return Status::Corruption("the raft log breaks off before its synced end",
+                              "read from " + PlaceOf(flushed) + " to " + PlaceOf(end_) + ", but synced to " + PlaceOf(synced));
+  }
   for (const auto& [number, end] : ends) {
     const SegmentHandle file = segments.Find(number);
     if (!file || file->file_bytes < end) return Status::Corruption("segment " + std::to_string(number) + " is missing or short");

@@ -1,6 +1,6 @@
 // Starts, stops and kills the server that is hammered, and tells clients its port. The rest of this folder uses only
 // the interface, so a cluster (cluster-under-test.ts) can take the place of the single process.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 import type { Exit } from "../../support/processes/basalt-process";
@@ -78,6 +78,10 @@ export class SingleServer implements ServerUnderTest {
         ...cacheFlags(this.starts++),
       ],
       environment: this.adminPort === undefined ? {} : { BASALT_ADMIN_PORT: String(this.adminPort) },
+    }).catch((cause: Error) => {
+      const kept = `${this.directory.path}-kept`;
+      renameSync(this.data, kept);
+      throw new Error(`${cause.message}\nIts data directory stays in ${kept}.`, { cause });
     });
     this.process = started;
     void started.exited.then((exit) => {
