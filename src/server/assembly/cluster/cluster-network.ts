@@ -308,9 +308,12 @@ export class ClusterNetwork {
     const { config, directory, group } = this.options;
     const members = group.configuration.voters.filter((id) => id !== config.nodeId);
     const { introduction } = this;
-    for (const member of members.flatMap((id) => directory.nodes.get(id) ?? [])) {
+    for (const member of members) {
+      // A founder that has stopped before the first election has no rows.
+      const address = directory.nodes.get(member)?.address ?? config.cluster?.get(member);
+      if (address === undefined) continue;
       try {
-        await this.links.introduce(this.currentAddress(member.node, member.address), "meet", introduction);
+        await this.links.introduce(this.currentAddress(member, address), "meet", introduction);
         return undefined;
       } catch (error) {
         if (error instanceof BasaltError && EXCLUSIONS.includes(error.code)) return error;
