@@ -5,7 +5,7 @@
 //
 //   home, prepared       asks the others whether they have prepared: if all have, it commits; if one has not, it aborts
 //   other, prepared      asks the home for the outcome; "unknown" means aborted
-//   other, ended early   asks the home for the outcome, and forgets its own when the home has decided
+//   other, ended early   repeats the coordinator's commit to an undecided home, and forgets its own outcome when the home has decided
 //   home, committed      tells those again that have not answered; waits a minute for the coordinator's confirmation
 //
 // Only the home decides. An "unknown" is safe: the home has first raised its floor, so it can no longer prepare.
@@ -155,8 +155,14 @@ export class Recovery {
 
   private forgetIfDecided(early: CommittedTransaction): void {
     const [home] = early.unfinished;
-    this.request(home!, { kind: "outcome", attempt: early.attempt }, (answer) => {
-      if (answer.kind === "outcome" && answer.outcome !== "undecided") this.forget(early);
+    const { attempt, time } = early;
+    this.request(home!, { kind: "outcome", attempt }, (answer) => {
+      if (answer.kind !== "outcome") return;
+      if (answer.outcome !== "undecided") return this.forget(early);
+      // The home may wait for a group that is down. If that one has lost its record for good, the home would even abort.
+      reached("a group passes a commit on to the home");
+      const clock = this.writes.evaluator.hlc.read();
+      this.request(home!, { kind: "commit", attempt, time, clock }, () => undefined);
     });
   }
 

@@ -286,11 +286,28 @@ describe("a group that has ended early", () => {
   test("remembers that until the home has decided", () => {
     const groups = endedEarly();
     groups.pass(SILENCE_MS);
-    groups.messages = groups.messages.filter(({ request }) => request.kind === "outcome");
-    groups.deliver();
+    const question = groups.messages.find(({ request }) => request.kind === "outcome")!;
+    question.done(groups.answerTo(HOME, question.request)!);
+    groups.messages = [];
+    groups.settle();
     expect(remembers(groups)).toBe(true);
     groups.answerTo(HOME, { kind: "commit", attempt });
     groups.deliver();
+    expect([...values(groups), remembers(groups)]).toEqual(["1", "1", false]);
+  });
+
+  test("passes the commit on to a home that waits for a lost group", () => {
+    const groups = new Groups(3);
+    const all = [HOME, OTHER, 3];
+    groups.answerTo(HOME, preparing(attempt, all, [putting("a", "1")]));
+    groups.answerTo(OTHER, preparing(attempt, all, [putting("b", "1")]));
+    groups.answerTo(OTHER, { kind: "commit", attempt });
+    const silence = jest.spyOn(groups.participants.get(3)!, "serve").mockReturnValue();
+    talk(groups);
+    expect(values(groups)).toEqual(["1", "1"]);
+    // After `basalt recover`, the lost group is empty, and denies that it has prepared.
+    silence.mockRestore();
+    talk(groups);
     expect([...values(groups), remembers(groups)]).toEqual(["1", "1", false]);
   });
 
