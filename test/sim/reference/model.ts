@@ -66,7 +66,7 @@ export function applyOperation(
   if (words[0] === "BLPOP" && reply !== WRONG_TYPE) {
     const keys = words.slice(1, -1);
     const served = keys.filter((key) => reply?.startsWith(`[${key} `) ?? key === readyKey);
-    return { reply: popFirst(draft, [...served, ...keys], true), state: draft.state };
+    return { reply: popFirst(draft, served.length > 0 ? served : keys, true), state: draft.state };
   }
   if (words[0] === "SYNC") return { reply: dumpOf(state), state };
   if (mayWaitForEntries(words))
