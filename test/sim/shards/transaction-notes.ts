@@ -1,6 +1,6 @@
 // Notes the evaluations of commands over several groups, and the moment at which each transaction is decided: when its coordinator
 // knows that all groups have prepared, or when its home finds out.
-import { assert, timeInEra } from "../../../src/base/primitives/index";
+import { assert, eraOf, timeInEra } from "../../../src/base/primitives/index";
 import { AllKeysLock } from "../../../src/database/transactions/index";
 import { SpanningRun } from "../../../src/database/dispatch/operations/spanning-run";
 import { notReady } from "../../../src/database/kv/index";
@@ -92,17 +92,24 @@ export class TransactionNotes {
         done(outcome);
       });
     });
-    process.eachReplica(({ group }) => {
+    process.eachReplica((replica) => {
+      const { group, evaluator, notes } = replica;
+      // A read deletes expired keys. A transaction with the earlier time of a new era would still see them.
+      before(evaluator.session.lifecycle, "meetExpired", (database, key) => {
+        const isNewer = (other: typeof replica) => eraOf(other.evaluator.hlc.ms) > eraOf(evaluator.hlc.ms);
+        if (evaluator.locks.reader && this.processes().some(({ replicas }) => replicas.some(isNewer)))
+          replica.expiredAhead(database, key, evaluator.session.nowMs, notes.openOrder);
+      });
       const { records, recovery } = participantOf(process, group.id);
       before(recovery, "commit", (transaction) => {
         const { attempt } = transaction.record;
-        const isEarly = transaction.preparedIn > records["evaluator"].releasedSequence;
+        const isEarly = transaction.preparedIn > evaluator.releasedSequence;
         // A deposed leader may decide after its successor has aborted.
         if (isEarly && this.abortedAttempts.has(nameOf(attempt))) return;
         this.decide(attempt);
         if (!isEarly) return;
         this.decidedEarly.add(nameOf(attempt));
-        const { leadershipTerm: epoch } = records["evaluator"];
+        const { leadershipTerm: epoch } = evaluator;
         const operation = this.operations.get(nameOf(attempt));
         const batch = { ...this.newOrder(transaction.preparedIn), group: group.id, epoch };
         // It takes its place among the writes of the home's batch, which get theirs only at the commit.
@@ -168,9 +175,7 @@ export class TransactionNotes {
       const noteTimes =
         command instanceof SpanningCommand ? undefined : timesOf(command, [operation, ...followers]);
       starting = { operation, noteTimes };
-      followers.forEach((follower, at) => {
-        shareNotes(operation, follower, at + 1, noteTimes === undefined);
-      });
+      followers.forEach((follower, at) => shareNotes(operation, follower, at + 1, noteTimes === undefined));
       running.add(command);
       const ended: typeof done = (end) => {
         running.delete(command);
@@ -239,10 +244,7 @@ export class TransactionNotes {
       this.operations.set(nameOf(attempt["attempt"]), operation);
       run(command, (end) => {
         // The EXEC was evaluated in vain.
-        if (end.kind === "refused" || end.kind === "leaderless") {
-          operation.nowMs = undefined;
-          operation.order = undefined;
-        }
+        if (end.kind === "refused" || end.kind === "leaderless") forgetNotes(operation);
         ended(end);
       });
     });
@@ -251,11 +253,8 @@ export class TransactionNotes {
   private aborted(attempt: Attempt): void {
     this.abortedAttempts.add(nameOf(attempt));
     const operation = this.operations.get(nameOf(attempt));
-    if (
-      this.decidedEarly.delete(nameOf(attempt)) &&
-      operation?.order !== undefined &&
-      operation.reply === undefined
-    )
+    const wasDecided = this.decidedEarly.delete(nameOf(attempt));
+    if (wasDecided && operation?.order !== undefined && operation.reply === undefined)
       operation.order = { ...operation.order, sequence: 0 };
   }
 
