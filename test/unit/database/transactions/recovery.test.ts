@@ -287,7 +287,7 @@ describe("a group that has ended early", () => {
     const groups = endedEarly();
     groups.pass(SILENCE_MS);
     const question = groups.messages.find(({ request }) => request.kind === "outcome")!;
-    question.done(groups.answerTo(HOME, question.request)!);
+    question.done(groups.answerTo(HOME, question.request));
     groups.messages = [];
     groups.settle();
     expect(remembers(groups)).toBe(true);
