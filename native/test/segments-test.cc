@@ -88,6 +88,30 @@ std::string ContentOf(const std::string& path) {
   return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
+struct DeletedSegment {
+  uint32_t number;
+  /** The record that deletes its row comes after this address. */
+  Address unflushed;
+};
+
+/** Leaves a directory whose highest segment is deleted, while the flushed rows still have its end. */
+DeletedSegment DeleteHighestSegment(const std::string& directory) {
+  SampleEngine engine(SmallSegments(directory));
+  const Segments& segments = engine.engine().instances().segments;
+  Fill(&engine, 1);
+  // This fills the open segment, so the next one has room for all later records.
+  CHECK(engine.Write({Put(KeyOf(1), std::string(kSegmentBytes, 'x'))}));
+  CHECK(engine.Write({DeleteRange(KeyOf(1), KeyOf(kKeys))}));
+  CompactLog(&engine);
+  WaitUntil(&engine, [&] { return segments.All().size() <= 2 && segments.All().back()->kind == SegmentKind::kValues; });
+  const SegmentHandle values = segments.All().back();
+  CHECK(engine.engine().Checkpoint("copy", 1).ok());
+  const Address unflushed = SyncedMark::Read(segments.directory() + kAddressMark);
+  CHECK(engine.Write({Delete(KeyOf(0))}));
+  WaitUntil(&engine, [&] { return !std::filesystem::exists(values->path); });
+  return {values->number, unflushed};
+}
+
 }  // namespace
 
 TEST(SegmentsKeepLargeValuesOutOfTheTables) {
@@ -258,34 +282,47 @@ TEST(SegmentsInlineValuesWithoutUndoingAWrite) {
   }
 }
 
-// The flushed rows still have the end of the deleted segment, whose number then goes to a segment of the log.
-TEST(SegmentsWhoseNumberIsUsedAgainAreReplayedWhole) {
-  for (const uint64_t writes : {1, 12}) {
+TEST(SegmentsWhoseNumberAnEarlierReleaseUsedAgainAreReplayedWhole) {
+  const std::string value(1000, 'x');
+  for (const int writes : {1, 12}) {
     TemporaryDirectory directory;
+    const DeletedSegment deleted = DeleteHighestSegment(directory.path());
     {
-      SampleEngine engine(SmallSegments(directory.path()));
-      const Segments& segments = engine.engine().instances().segments;
-      Fill(&engine, 1);
-      // This fills the open segment, so the next one has room for all later records.
-      CHECK(engine.Write({Put(KeyOf(1), std::string(kSegmentBytes, 'x'))}));
-      CHECK(engine.Write({DeleteRange(KeyOf(1), KeyOf(kKeys))}));
-      CompactLog(&engine);
-      WaitUntil(&engine, [&] { return segments.All().size() <= 2 && segments.All().back()->kind == SegmentKind::kValues; });
-      const std::string path = segments.All().back()->path;
-      CHECK(engine.engine().Checkpoint("copy", 1).ok() && engine.Write({Delete(KeyOf(0))}));
-      WaitUntil(&engine, [&] { return !std::filesystem::exists(path); });
-    }
-    uint64_t next_index = 0;
-    {
-      SampleEngine engine(SmallOptions(directory.path()));
-      for (uint64_t left = writes; left > 0; left--) CHECK(engine.Write({Put(KeyOf(0), std::string(1000, 'x'))}));
-      next_index = engine.next_index();
+      // Without a replay, only the files decide on the next number.
+      Instances instances;
+      const std::string path = directory.path() + "/log";
+      CHECK(instances.OpenLog(SmallOptions(directory.path()), path, [](const Status&, const std::string&) { CHECK(false); }).ok());
+      std::map<uint32_t, uint32_t> ends;
+      CHECK(ReadSegmentEnds(instances, &ends).ok() && ends.contains(deleted.number));
+      SegmentWriter writer(&instances.segments, SegmentKind::kLog, kSegmentBytes);
+      writer.ContinueAfter(SyncedMark::Read(path + kAddressMark));
+      CHECK(writer.Prepare().ok() && writer.segment()->number == deleted.number);
+      for (int key = 0; key < writes; key++) {
+        rocksdb::WriteBatch rows;
+        CHECK(rows.Put(instances.metadata, KeyOf(key), value).ok() && writer.Append({}, rows.Data()).ok());
+      }
     }
     SampleEngine engine(SmallOptions(directory.path()));
-    std::vector<HeldEntry> entries;
-    CHECK(engine.next_index() == next_index);
-    CHECK(engine.engine().ReadEntries(kGroup, next_index - writes, next_index, 1 << 20, &entries).ok() && entries.size() == writes);
+    for (int key = 0; key < writes; key++) {
+      bool is_found = false;
+      std::string read;
+      CHECK(engine.engine().metadata().Read(KeyOf(key), &is_found, &read).ok() && read == value);
+    }
   }
+}
+
+TEST(SegmentsThatAreDeletedHideNoDamageOfTheLog) {
+  TemporaryDirectory directory;
+  const DeletedSegment deleted = DeleteHighestSegment(directory.path());
+  std::string path;
+  {
+    SampleEngine engine(SmallOptions(directory.path()));
+    CHECK(engine.Write({Put(KeyOf(0), "synced")}));
+    path = engine.engine().instances().segments.Find(SegmentOf(deleted.unflushed))->path;
+  }
+  std::fstream(path).seekp(OffsetOf(deleted.unflushed)).put('x');
+  std::unique_ptr<Engine> engine;
+  CHECK(Engine::Open(SmallOptions(directory.path()), &engine).code() == "STORAGE_CORRUPT");
 }
 
 TEST(SegmentsThatAreDamagedOrMissingAreNoticed) {

@@ -29,6 +29,21 @@ Status EachSegmentRow(const Instances& instances, Slice lower, Slice upper, Read
   return rows->status();
 }
 
+class NumberReserver : public rocksdb::WriteBatch::Handler {
+ public:
+  explicit NumberReserver(const Instances& instances) : segments_(&instances.segments), family_(instances.segment_rows->GetID()) {}
+
+  Status PutCF(uint32_t, const Slice&, const Slice&) override { return Status::OK(); }
+  Status DeleteCF(uint32_t family, const Slice& key) override {
+    if (family == family_ && key.size() == kNumberBytes) segments_->Reserve(GetU32(key.data()));
+    return Status::OK();
+  }
+
+ private:
+  Segments* const segments_;
+  const uint32_t family_;
+};
+
 }  // namespace
 
 Status PutSecret(const Instances& instances, rocksdb::WriteBatch* rows) {
@@ -57,6 +72,11 @@ Status DeleteSegmentRows(const Instances& instances, uint32_t segment, rocksdb::
     if (status.ok()) status = rows->Delete(instances.segment_rows, NumberKey(segment) + NumberKey(each.first));
   }
   return status.ok() ? rows->Delete(instances.segment_rows, NumberKey(segment)) : status;
+}
+
+Status ReserveDeletedSegments(const Instances& instances, const rocksdb::WriteBatch& rows) {
+  NumberReserver reserver(instances);
+  return rows.Iterate(&reserver);
 }
 
 Status ReadSegmentEnds(const Instances& instances, std::map<uint32_t, uint32_t>* ends) {

@@ -28,6 +28,11 @@ Status PutSegmentEnd(const Instances& instances, Address end, rocksdb::WriteBatc
 Status PutEntrySpan(const Instances& instances, uint32_t segment, uint32_t group, const EntrySpan& span,
                     rocksdb::WriteBatch* rows);
 Status DeleteSegmentRows(const Instances& instances, uint32_t segment, rocksdb::WriteBatch* rows);
+/**
+ * Reserves the numbers of the segments that a replayed record deletes. Their files may be gone, but a later start can find their
+ * rows until that record is flushed.
+ */
+Status ReserveDeletedSegments(const Instances& instances, const rocksdb::WriteBatch& rows);
 
 /** Reads the end of each segment, and sets the secret of the segments if there is one. */
 Status ReadSegmentEnds(const Instances& instances, std::map<uint32_t, uint32_t>* ends);

@@ -64,7 +64,7 @@ Status WriteAheadLog::Recover(uint64_t synced) {
 }
 
 // The highest segment with a row may be the wrong one. Example: the values in segment 8 are deleted, and a record of segment 7 deletes its row.
-// The next process gives the free number 8 to the log. Until a flush, each start finds the old row.
+// An earlier release then starts, and gives the number 8 to the log. Until a flush, each start finds the old row.
 Status WriteAheadLog::FindFlushedEnd(const std::vector<SegmentHandle>& files, const std::map<uint32_t, uint32_t>& ends) {
   for (auto next = files.rbegin(); next != files.rend(); ++next) {
     const Segment& file = **next;
@@ -97,7 +97,8 @@ Status WriteAheadLog::Replay(const Segment& segment) {
   while (status.ok() && (status = reader.Next(&record)).ok()) {
     if (record.previous != end_) return Status::Corruption("the raft log breaks off before its synced end", segment.path);
     rocksdb::WriteBatch rows(std::move(record.rows));
-    status = Insert(&rows, reader.end());
+    status = ReserveDeletedSegments(*instances_, rows);
+    if (status.ok()) status = Insert(&rows, reader.end());
   }
   return status.IsNotFound() ? Status::OK() : status;
 }

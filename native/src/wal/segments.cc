@@ -50,7 +50,7 @@ Status Segments::Open(std::shared_ptr<rocksdb::FileSystem> files, const std::str
     const uint32_t number = static_cast<uint32_t>(std::strtoul(name.c_str(), nullptr, 10));
     const SegmentKind kind = name.ends_with(kLogEnding) ? SegmentKind::kLog : SegmentKind::kValues;
     if (!status.ok() || PathOf(number, kind) != directory + "/" + name) continue;
-    last_number_ = std::max(last_number_, number);
+    Reserve(number);
     SegmentHandle segment;
     status = Add(number, kind, false, &segment);
   }
@@ -100,6 +100,11 @@ uint64_t Segments::FileBytes() const {
   for (const auto& each : segments_) bytes += each.second->file_bytes;
   for (const SegmentHandle& spare : spares_) bytes += spare->file_bytes;
   return bytes;
+}
+
+void Segments::Reserve(uint32_t number) {
+  std::lock_guard<std::mutex> lock(mutex_);
+  last_number_ = std::max(last_number_, number);
 }
 
 Status Segments::Create(SegmentKind kind, SegmentHandle* segment) {

@@ -86,6 +86,8 @@ class Segments {
   /** The size of all files, including the spare ones. */
   uint64_t FileBytes() const;
 
+  /** Later segments get higher numbers than this one. */
+  void Reserve(uint32_t number);
   /** Adds an open segment whose name is durable. Its file is a spare one if possible. */
   Status Create(SegmentKind kind, SegmentHandle* segment);
   /** Call this after the last row that referred to a segment has changed. Returns the argument for IsPinned. */
