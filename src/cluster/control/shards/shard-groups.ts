@@ -14,6 +14,7 @@ import type { NodeHost, RaftGroup } from "../../../raft/host/index";
 import { isRetired, replicaOn } from "../../../database/routing/index";
 import type { ReplicaSet, ShardGroup } from "../../../database/routing/index";
 import { packStrings, unpackStrings } from "../../../storage/engine/index";
+import { inBackground } from "../background-metadata";
 import { HeldReplicas } from "../replicas/held-replicas";
 import type { HeldReplica } from "../replicas/held-replicas";
 import { NewReplicas } from "../replicas/new-replicas";
@@ -144,10 +145,13 @@ export class ShardGroups {
     groups: readonly ShardGroup[],
     { mayOpen, mayRetire }: { readonly mayOpen: boolean; readonly mayRetire: MayRetire },
   ): void {
-    for (const { id, isRemoved } of groups) if (isRemoved && !this.removed.has(id)) this.remove(id);
-    const existing = groups.filter(({ id }) => !this.removed.has(id));
-    this.retire(existing, mayRetire);
-    if (mayOpen) this.openWanted(existing);
+    // If a record cannot be written, no replica is opened or deleted after it.
+    inBackground(() => {
+      for (const { id, isRemoved } of groups) if (isRemoved && !this.removed.has(id)) this.remove(id);
+      const existing = groups.filter(({ id }) => !this.removed.has(id));
+      this.retire(existing, mayRetire);
+      if (mayOpen) this.openWanted(existing);
+    });
   }
 
   private retire(groups: readonly ShardGroup[], mayRetire: MayRetire): void {

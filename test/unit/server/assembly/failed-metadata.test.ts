@@ -21,3 +21,16 @@ test.each<[string, (cluster: BareCluster) => Promise<unknown>]>([
     expect(cluster.member(1).exit?.code).toBe("STORAGE_FAILED");
   }),
 );
+
+test("a node ends in order if its disk fails as it stores the removal of a shard", () =>
+  BareCluster.founded({ config: { shards: 2 } }, async (cluster) => {
+    const leader = cluster.leaderOf(1)!;
+    const other = cluster.members.find((member) => member !== leader)!;
+    const { shards } = leader.node!.cluster!.administered;
+    await leader.inProcess(() => shards.found());
+    await cluster.sleep(3000);
+    other.disk.failing.add("metadataWrite");
+    expect(await leader.inProcess(() => shards.remove(3))).toEqual({ value: undefined });
+    await cluster.sleep(3000);
+    expect(other.exit?.code).toBe("STORAGE_FAILED");
+  }));
