@@ -24,6 +24,8 @@ const BUCKET_ITEMS = 30;
 type Starts = Map<number, boolean>;
 
 export class StaleBuckets implements UnfinishedWork {
+  /** Rises with each closed bucket that is added, also if it is stale already. */
+  additions = 0;
   private count = 0;
   /** By the keys of source and destination. */
   private readonly bySource = new Map<ByteString, Map<ByteString, Starts>>();
@@ -53,6 +55,7 @@ export class StaleBuckets implements UnfinishedWork {
   add(source: Series, rule: Rule, timeMs: number, mayAdd: boolean): void {
     const startMs = bucketStart(rule, timeMs);
     if (startMs >= bucketStart(rule, source.newest?.timeMs ?? 0)) return;
+    this.additions++;
     const byDestination = this.bySource.get(source.key) ?? new Map<ByteString, Starts>();
     const starts = byDestination.get(rule.destination) ?? new Map<number, boolean>();
     this.bySource.set(source.key, byDestination.set(rule.destination, starts));

@@ -79,10 +79,12 @@ export function* writeSample(stale: StaleBuckets, source: Series, timeMs: number
     if (timeMs < rule.sinceMs && rule.sinceMs - startMs <= rule.durationMs) lowerSince(source, rule, startMs);
   }
   for (const { rule } of links) {
+    const { additions } = stale;
     if (timeMs <= newest!.timeMs) stale.add(source, rule, timeMs, true);
     else if (newest!.timeMs >= rule.sinceMs) stale.add(source, rule, newest!.timeMs, true);
     yield* stale.addNeighbours(source, rule, timeMs, timeMs);
-    notify(context, NotificationClass.module, "ts.add:dest", rule.destination);
+    if (stale.additions > additions)
+      notify(context, NotificationClass.module, "ts.add:dest", rule.destination);
   }
   if ((yield* moveTail(context.session, source)) && source.oldestLiveMs > 0) {
     // A stale bucket may be about to lose its samples.
@@ -115,11 +117,13 @@ export function* deleteSamples(
         ? bucketStart(rule, newestMs < 0 ? firstMs : newestMs)
         : bucketStart(rule, firstMs) + rule.durationMs;
     const emptyToMs = Math.max(0, bucketStart(rule, lastMs)) - (newestMs < lastMs ? 0 : 1);
-    yield* removeSamples(session, destination, Math.max(0, emptyFromMs), emptyToMs);
+    const removed = yield* removeSamples(session, destination, Math.max(0, emptyFromMs), emptyToMs);
     destination.save(session);
+    const { additions } = stale;
     for (const timeMs of [firstMs, lastMs]) stale.add(source, rule, timeMs, false);
     yield* stale.addNeighbours(source, rule, firstMs, lastMs);
-    notify(context, NotificationClass.module, "ts.add:dest", destination.key);
+    if (removed.count > 0 || stale.additions > additions)
+      notify(context, NotificationClass.module, "ts.add:dest", destination.key);
   }
   return count;
 }

@@ -259,3 +259,25 @@ test.each(JSON.parse(readFileSync(join(vectorsFolder(), "time-series.json"), "ut
     expect((client.call("DUMP", "k") as string).slice(0, -PAYLOAD_END_BYTES)).toBe(textOf(serialized));
   },
 );
+
+test.each([
+  ["closes a bucket", "TS.CREATERULE k d AGGREGATION sum 10; TS.ADD k 5 1; TS.ADD k 15 1", 1],
+  [
+    "closes a bucket from before the rule",
+    "TS.ADD k 5 1; TS.CREATERULE k d AGGREGATION sum 10; TS.ADD k 15 1",
+    0,
+  ],
+  ["adds to the open bucket", "TS.CREATERULE k d AGGREGATION twa 10; TS.ADD k 5 1; TS.ADD k 3 1", 0],
+  [
+    "deletes from the open bucket",
+    "TS.CREATERULE k d AGGREGATION sum 10; TS.MADD k 3 1 k 5 1; TS.DEL k 3 3",
+    0,
+  ],
+])("a destination has an event only with a sample, if a write %s", (_, commands, count) => {
+  const node = new RedisNode();
+  const [client, listener] = [node.connect(), node.connect()];
+  listener.call("SUBSCRIBE", "__keyevent@0__:ts.add:dest");
+  ask(client, `CONFIG SET notify-keyspace-events Ed; TS.CREATE k; TS.CREATE d; ${commands}`);
+  expect(factOf(client, "d", "totalSamples")).toBe(count);
+  expect(listener.taken()).toHaveLength(count);
+});
