@@ -10,6 +10,7 @@ import {
 import type { Command, EvaluatedFunction } from "../../table/context";
 import type { Client } from "../client";
 import type { CommandLife } from "../command-life";
+import { isTooLongToKeep, mustRunOnce } from "../recovery/command-keeper";
 import { afterEarlierCommands } from "../routing/earlier-commands";
 import { ALL_GROUPS } from "../routing/sites";
 import { readLong, readOverGroups, replyTooLarge, runLocally, writeLong } from "./long-forms";
@@ -62,7 +63,7 @@ export class Execution {
       this.executed(command, 0);
     } else if (definition.askFirst !== undefined) {
       this.askFirst(command, definition.askFirst);
-    } else if (client.transaction.mustRunOnce && command.spec.name === "exec" && this.mayOvertakeRepetition) {
+    } else if (mustRunOnce(command, client) && this.mayOvertakeRepetition) {
       this.afterEarlier(command, () => this.routes.again(command));
     } else {
       const parts = definition.inParts?.(client);
@@ -180,12 +181,12 @@ export class Execution {
   // ── The end ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /**
-   * The batch that the reply must wait for, to share the fate of the client's earlier commands. With one group, it waits at their gate anyway.
+   * The batch that the reply must wait for, to share the fate of the client's earlier commands. With one group, a kept command does so at their gate.
    * A forwarded pipeline is repeated from its first lost command on.
    */
   behindEarlier(evaluator: Evaluator, sequence: number): number {
-    const { caller, placement } = this.client;
-    if (placement.only !== undefined || !caller.mayForward) return sequence;
+    const { args, caller, placement } = this.client;
+    if (!caller.mayForward || (placement.only !== undefined && !isTooLongToKeep(args))) return sequence;
     return this.order.batchFor(evaluator, sequence);
   }
 

@@ -45,8 +45,7 @@ test.each<readonly [string, unknown]>([
   SELECTING,
   ["HSET doc n 1; FT.SEARCH index * NOCONTENT", [1, [1, "doc"]]],
 ])("with one group, %s follows a lost write", (later, replies) => {
-  const cluster = new RedisCluster();
-  cluster.lead(1);
+  const cluster = newLedCluster();
   expect(cluster.connect(1).call("FT.CREATE", "index", "SCHEMA", "n", "NUMERIC")).toBe("OK");
   cluster.pass(ELECTION_MS);
   expect(repliesBehindLostWrite(cluster, later)).toEqual(replies);
@@ -90,4 +89,48 @@ test("after a PUBLISH behind messages of other groups, a write waits for its own
   cluster.settle();
   expect(waitFor).toHaveBeenCalled();
   expect(client.taken().slice(-2)).toEqual([0, 1]);
+});
+
+function newLedCluster(): RedisCluster {
+  const cluster = new RedisCluster();
+  cluster.lead(1);
+  return cluster;
+}
+
+describe.each([
+  ["one group", newLedCluster],
+  ["several groups", newGatheredCluster],
+])("with %s", (_, newCluster) => {
+  test("XREAD takes its $ after a lost XADD has run again", () => {
+    const later = "XADD stream * own 1; XREAD BLOCK 0 STREAMS stream $";
+    expect(repliesBehindLostWrite(newCluster(), later)).toEqual([expect.any(String)]);
+  });
+
+  test("XREAD takes its $ after a lost write of another key has run again", () => {
+    const cluster = newCluster();
+    const client = cluster.connect(1);
+    cluster.hosts.isolate(1);
+    client.sendAll(["INCR", A], ["XREAD", "BLOCK", 0, "STREAMS", B, "$"]);
+    cluster.pass(6 * ELECTION_MS);
+    cluster.connect(2).call("XADD", B, "1-1", "n", 1);
+    cluster.connect(2).call("SET", A, 1);
+    cluster.hosts.heal();
+    cluster.pass(4 * ELECTION_MS);
+    cluster.connect(2).call("XADD", B, "2-1", "n", 2);
+    cluster.pass(ELECTION_MS);
+    expect(client.taken()).toEqual([2, [[B, [["2-1", ["n", "2"]]]]]]);
+  });
+
+  test("a command without effects that is too long to run again gives no outdated reply", () => {
+    const cluster = newCluster();
+    const client = cluster.connect(1);
+    cluster.hosts.isolate(1);
+    client.sendAll(["INCR", A], ["LPUSHX", LIST, "x".repeat(17 << 20)]);
+    cluster.pass(6 * ELECTION_MS);
+    cluster.connect(2).call("RPUSH", LIST, "x");
+    cluster.connect(2).call("SET", A, 1);
+    cluster.hosts.heal();
+    cluster.pass(4 * ELECTION_MS);
+    expect(String(client.taken()[1])).toMatch(/^TRYAGAIN/);
+  });
 });
