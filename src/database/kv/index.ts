@@ -83,7 +83,7 @@ export { NOTES_ROW, divideNotes } from "./feeds/changes";
 export { UNKNOWN_EVENT } from "./feeds/captured-changes";
 export type { ValueTexts } from "./feeds/captured-changes";
 export type { Backlogs } from "./feeds/group-feeds";
-export type { Outbox } from "./feeds/outbox";
+export type { BarrierFinding, Outbox, OutboxRange } from "./feeds/outbox";
 export { decodeRecord, recordRange } from "./feeds/outbox-rows";
 export type { OutboxRecord } from "./feeds/outbox-rows";
 export { HeaderRow } from "./rows/header-row";

@@ -32,10 +32,10 @@ export class StandbyFeatures {
     if (world.tables !== undefined) await this.addAccounts();
   }
 
-  async checkPromoted(): Promise<void> {
+  async checkPromoted(momentMs: number): Promise<void> {
     const { world } = this.surroundings;
     if (world.tables !== undefined) await this.addAccounts();
-    if (world.feeds !== undefined) await this.replayFeed();
+    if (world.feeds !== undefined) await this.replayFeed(world.archive!.mayBeTorn(momentMs));
   }
 
   private async search(): Promise<void> {
@@ -86,7 +86,7 @@ export class StandbyFeatures {
   }
 
   /** The changes that were still in the outboxes must follow those in the stream, each once. */
-  private async replayFeed(): Promise<void> {
+  private async replayFeed(mayBeTorn: boolean): Promise<void> {
     const [feeds] = await this.standby.exchange([["FEED", "LIST"]]);
     if ((feeds as Reply[]).length === 0) return;
     for (let marks = 0; ; marks++) {
@@ -94,8 +94,10 @@ export class StandbyFeatures {
       const stored = await this.readKeys();
       const [marked] = await this.standby.exchange([["FEED", "MARK", "all", `promoted ${marks}`]]);
       assert(!(marked instanceof ReplyError), `a promoted node marks its feed: ${String(marked)}`);
+      const entries = await this.entriesUpTo(`promoted ${marks}`);
+      if (mayBeTorn && entries.some(({ reason }) => reason === "restored")) return;
       const replay = new FeedReplay();
-      for (const entry of await this.entriesUpTo(`promoted ${marks}`)) replay.apply(entry);
+      for (const entry of entries) replay.apply(entry);
       if (stored !== (await this.readKeys())) continue;
       const replayed = JSON.stringify(replay.databases.slice(0, 2).map((keys) => [...keys].sort()));
       assert(
@@ -117,10 +119,7 @@ export class StandbyFeatures {
   /** A list stands for its length. Reading deletes the keys that have expired. */
   private async readKeys(): Promise<string> {
     const databases = [];
-    for (const select of [
-      ["SELECT", "0"],
-      ["SELECT", "1"],
-    ]) {
+    for (const select of ["0", "1"].map((database) => ["SELECT", database])) {
       const [, listed] = await this.standby.exchange([select, ["KEYS", "*"]]);
       const keys = (listed as string[]).filter((key) => key !== STREAM);
       const reads = keys.map((key) => [key.startsWith("l") ? "LLEN" : "GET", key]);

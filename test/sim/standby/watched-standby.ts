@@ -107,7 +107,7 @@ export class WatchedStandby {
     const scanned = await this.scanned(ALL_ORDERED);
     assert(scanned?.kind === "done", `a promoted node scans its ordered keys: ${JSON.stringify(scanned)}`);
     this.checkBank(scanned.value, this.journal, least.acknowledged);
-    await this.inTime("a read of a promoted node", this.features.checkPromoted(), 4 * TIMEOUT_MS);
+    await this.inTime("a read of a promoted node", this.features.checkPromoted(momentMs), 4 * TIMEOUT_MS);
     const written = await this.inTime(
       "the first write",
       this.exchange([

@@ -11,6 +11,16 @@ import type { RecordBody } from "./outbox-rows";
 
 /** Open entries become a record when they have this size. */
 const RECORD_BYTES = 64 * 1024;
+/** One step of a search reads this much. */
+const SEARCH_PAGE = { rows: 256, bytes: 512 * 1024 } as const;
+
+/** The positions that a search has yet to read. */
+export interface OutboxRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+export type BarrierFinding = "present" | "absent" | OutboxRange;
 
 export interface OutboxScope {
   /** The open batch. */
@@ -54,6 +64,26 @@ export class Outbox {
       position += row.length;
     }
     return false;
+  }
+
+  /** One step of the search for a barrier. It also ends at a row that is not stored yet. */
+  findBarrier(
+    name: ByteString,
+    stored: (key: ByteString) => ByteString | null,
+    { from, to }: OutboxRange = { from: this.start, to: this.end },
+  ): BarrierFinding {
+    const first = Math.max(from, this.start);
+    // An earlier leader may have counted records that were never committed.
+    const end = Math.min(to, this.end);
+    for (let position = first, rows = 0; position < end; rows++) {
+      const isSpent = rows === SEARCH_PAGE.rows || position - first >= SEARCH_PAGE.bytes;
+      const row = isSpent ? null : stored(recordKey(this.feed.id, position));
+      if (row === null) return { from: position, to };
+      const record = decodeRecord(row);
+      if (record.kind === "barrier" && record.name === name) return "present";
+      position += row.length;
+    }
+    return "absent";
   }
 
   add(change: KeyChange, encoder: EntryEncoder): void {

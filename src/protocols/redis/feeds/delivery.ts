@@ -46,6 +46,8 @@ export interface DeliveryScope {
   readonly isRemoved: (group: number) => boolean;
   /** When the last recovery has ended. The partner of an older record may be lost. */
   readonly recoveredMs: () => number;
+  /** The group is known never to arrive at this barrier (torn-barriers.ts). */
+  readonly lacks: (feed: ByteString, barrier: ByteString, group: number) => boolean;
   readonly limitsOf: (feed: Feed, list: FeedList) => StreamLimits;
 }
 
@@ -75,11 +77,7 @@ export function deliveryOperation(scope: DeliveryScope): Operation<Delivery, Rec
   };
 }
 
-function* deliver(
-  rows: Rows,
-  delivery: Delivery,
-  { isRemoved, recoveredMs, limitsOf }: DeliveryScope,
-): Steps<number> {
+function* deliver(rows: Rows, delivery: Delivery, scope: DeliveryScope): Steps<number> {
   const { feeds, hlc, session } = rows.withKeys();
   const key = stateKey(delivery);
   const stored = yield* loaded(() => rows.get(key));
@@ -88,11 +86,11 @@ function* deliver(
   if (feed === undefined || !isUsable(header) || hlc.wouldLeap(delivery.clock.ms)) return 0;
   hlc.follow(delivery.clock);
   const state = stateOf(feed, stored);
-  const stream = new FeedStream(session, feed, limitsOf(feed, feeds.list), state, header);
+  const stream = new FeedStream(session, feed, scope.limitsOf(feed, feeds.list), state, header);
   const broken = breakOf(feed, state, header);
   if (broken !== undefined) yield* stream.addGap(broken, session.nowMs);
   // The outboxes of a restored cluster begin empty, and those of a recovered one anywhere.
-  const sources = new Sources(broken === "restored" ? [] : state.sources, stream, isRemoved, recoveredMs());
+  const sources = new Sources(broken === "restored" ? [] : state.sources, stream, feed.id, scope);
   if (delivery.group !== 0) yield* sources.take(delivery);
   const row = FEED_STATE.encode({ ...(yield* stream.save()), sources: sources.all });
   if (row !== stored) rows.put(key, row);
@@ -106,8 +104,8 @@ class Sources {
   constructor(
     sources: readonly Source[],
     private readonly stream: FeedStream,
-    private readonly isRemoved: (group: number) => boolean,
-    private readonly recoveredMs: number,
+    private readonly feed: ByteString,
+    private readonly scope: DeliveryScope,
   ) {
     this.byGroup = new Map(sources.map((source) => [source.group, source]));
   }
@@ -121,6 +119,7 @@ class Sources {
   }
 
   *take({ group, start, records }: Delivery): Steps {
+    const recoveredMs = this.scope.recoveredMs();
     let position = start;
     for (const row of records) {
       const from = position;
@@ -131,11 +130,11 @@ class Sources {
       const record = decodeRecord(row);
       if (from !== cursor) {
         // Groups have been restored to moments that do not agree. A recovery has dropped all cursors, and has given its own gap.
-        if (cursor !== 0 || this.recoveredMs === 0) yield* this.stream.addGap("restored", record.timeMs);
+        if (cursor !== 0 || recoveredMs === 0) yield* this.stream.addGap("restored", record.timeMs);
         this.advance(group, from);
       }
       if (!(yield* this.passes(group, record, end))) {
-        if (timeInEra(record.timeMs) > this.recoveredMs) return;
+        if (timeInEra(record.timeMs) > recoveredMs) return;
         yield* this.stream.addGap("restored", record.timeMs);
       }
       this.advance(group, end);
@@ -150,21 +149,29 @@ class Sources {
   private *passes(group: number, record: OutboxRecord, end: number): Steps<boolean> {
     const { stream } = this;
     if (record.kind === "after")
-      return this.of(record.group).cursor >= record.position || this.isRemoved(record.group);
+      return this.of(record.group).cursor >= record.position || this.scope.isRemoved(record.group);
     if (record.kind === "entries") yield* stream.addAll(record.entries, record.timeMs);
     else if (record.kind === "gap") yield* stream.addGap("overflow", record.timeMs);
-    else if (this.arrive(group, record.name, record.groups, end))
-      yield* stream.add(record.fields, record.timeMs);
-    else return false;
+    else return yield* this.arrive(group, record, end);
     return true;
   }
 
-  /** A group has delivered everything before a barrier. Returns true if it is the last one. Then all pass the barrier. */
-  private arrive(group: number, barrier: ByteString, groups: readonly number[], barrierEnd: number): boolean {
+  /**
+   * A group has delivered everything before a barrier. Returns true if it is the last one. Then all pass the barrier.
+   * If some groups lack it, its entry would not be true for their keys, so a gap takes its place.
+   */
+  private *arrive(
+    group: number,
+    { name: barrier, groups, fields, timeMs }: Extract<OutboxRecord, { kind: "barrier" }>,
+    barrierEnd: number,
+  ): Steps<boolean> {
+    const { feed, scope, stream } = this;
     this.byGroup.set(group, { ...this.of(group), barrier, barrierEnd });
     const arrived = groups.filter((each) => this.of(each).barrier === barrier);
-    if (groups.some((each) => !arrived.includes(each) && !this.isRemoved(each))) return false;
+    const missing = groups.filter((each) => !arrived.includes(each) && !scope.isRemoved(each));
+    if (!missing.every((each) => scope.lacks(feed, barrier, each))) return false;
     for (const each of arrived) this.advance(each, this.of(each).barrierEnd);
+    yield* missing.length === 0 ? stream.add(fields, timeMs) : stream.addGap("restored", timeMs);
     return true;
   }
 }

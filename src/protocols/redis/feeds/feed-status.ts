@@ -5,7 +5,7 @@ import type { FeedCondition, FeedReport } from "../../../database/facade/index";
 import { jsonCodec } from "../../../database/dispatch/index";
 import type { Operation } from "../../../database/dispatch/index";
 import { FEED_LIST_ROW, FeedList, loaded } from "../../../database/kv/index";
-import type { Evaluator, Feed, Placement } from "../../../database/kv/index";
+import type { BarrierFinding, Evaluator, Feed, OutboxRange, Placement } from "../../../database/kv/index";
 import { bytesOfRuns, stateKey, stateOf } from "./feed-state";
 import type { FeedState } from "./feed-state";
 import { isUsable } from "./feed-stream";
@@ -31,9 +31,22 @@ export interface GroupStatus {
   readonly parts: readonly GroupPart[];
   /** All groups that the leader knows. Older releases do not tell them. */
   readonly groups?: readonly number[];
+  /** The answer to a search. Older releases give none. */
+  readonly finding?: BarrierFinding | undefined;
 }
 
-export type StatusOperation = Operation<{ readonly group: number }, GroupStatus>;
+interface BarrierSearch {
+  readonly feed: ByteString;
+  readonly barrier: ByteString;
+  readonly rest: OutboxRange | undefined;
+}
+
+export interface StatusRequest {
+  readonly group: number;
+  readonly search?: BarrierSearch;
+}
+
+export type StatusOperation = Operation<StatusRequest, GroupStatus>;
 
 export function outboxParts({ feeds, hlc }: Evaluator): GroupPart[] {
   return feeds.outboxes.map(({ feed, bytes, oldestMs, isOverflowing }) => ({
@@ -57,8 +70,9 @@ export function statusOperation(placement: Pick<Placement, "all">): StatusOperat
     kind: "read",
     codec: jsonCodec(),
     targets: ({ group }) => [{ group }],
-    *run(rows, { group }) {
+    *run(rows, { group, search }) {
       const evaluator = rows.withKeys();
+      // This waits for a prepared transaction that locks all keys, and so for its barriers.
       const list = yield* loaded(() => evaluator.session.get(FEED_LIST_ROW));
       const parts = outboxParts(evaluator);
       for (const feed of FeedList.decode(list).feeds) {
@@ -66,9 +80,15 @@ export function statusOperation(placement: Pick<Placement, "all">): StatusOperat
         const state = stateOf(feed, yield* loaded(() => rows.get(stateKey(feed))));
         parts.push(streamPart(state, !isUsable(storedStream(evaluator, feed))));
       }
-      return { list, parts, groups: placement.all.map((site) => site.group) };
+      const finding = search && findBarrier(evaluator, search);
+      return { list, parts, groups: placement.all.map((site) => site.group), finding };
     },
   };
+}
+
+function findBarrier({ feeds }: Evaluator, { feed, barrier, rest }: BarrierSearch): BarrierFinding {
+  const outbox = feeds.outboxes.find((each) => each.feed.id === feed);
+  return outbox?.findBarrier(barrier, (key) => feeds.stored(key), rest) ?? "absent";
 }
 
 /** The header of a feed's stream, whether or not it is locked or has expired. */

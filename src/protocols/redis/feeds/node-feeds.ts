@@ -14,10 +14,11 @@ import type { CarrierScope } from "./carrier";
 import { deliveryOperation } from "./delivery";
 import type { Delivery, Receipt } from "./delivery";
 import { exceedsLimits, stateKey, stateOf } from "./feed-state";
-import type { StreamLimits } from "./feed-state";
+import type { FeedState, StreamLimits } from "./feed-state";
 import { outboxParts, reportOf, reportsOf, statusOperation, storedStream, streamPart } from "./feed-status";
-import type { GroupPart, GroupStatus, StatusOperation } from "./feed-status";
+import type { GroupPart, GroupStatus, StatusOperation, StatusRequest } from "./feed-status";
 import { breakOf, isUsable } from "./feed-stream";
+import { TornBarriers } from "./torn-barriers";
 
 /** Every feed is looked at once a second. */
 const TICKS_A_CHECK = 10;
@@ -57,6 +58,7 @@ export class NodeFeeds implements CarrierScope, Feeds {
   readonly pages = new Allowance(MAX_PAGES_BYTES);
   readonly kept = new Allowance(MAX_KEPT_BYTES);
   private readonly status: StatusOperation;
+  private readonly torn: TornBarriers;
   private readonly carriers = new Map<Outbox, Carrier>();
   /** The ids of the feeds whose streams are being repaired or trimmed. */
   private readonly inUpkeep = new Set<ByteString>();
@@ -72,9 +74,13 @@ export class NodeFeeds implements CarrierScope, Feeds {
     this.clock = clock;
     this.scheduler = scheduler;
     this.changes = leaderWaits.changes;
+    this.torn = new TornBarriers(scheduler, (request, done) =>
+      this.isHeld ? done(undefined) : this.askStatus(request, done),
+    );
     this.delivery = deliveryOperation({
       isRemoved,
       recoveredMs,
+      lacks: (feed, barrier, group) => this.torn.lacks(feed, barrier, group),
       limitsOf: (feed, list) => this.limitsOf(feed, list),
     });
     this.status = statusOperation(database.options.placement);
@@ -124,10 +130,12 @@ export class NodeFeeds implements CarrierScope, Feeds {
       carrier.forget();
       this.carriers.delete(outbox);
     }
+    const { placement } = this.database.options;
     const parts: GroupPart[] = [];
+    const states: FeedState[] = [];
     const feeds = new Map<ByteString, Feed>();
     const isCheck = this.ticks++ % TICKS_A_CHECK === 0 || isIdle(this.database.options.scheduler);
-    for (const { evaluator } of this.database.options.placement.all) {
+    for (const { evaluator } of placement.all) {
       if (evaluator?.available !== true || evaluator.feeds.list.isEmpty) continue;
       if (!this.isHeld) evaluator.streamRescue.resume();
       evaluator.feeds.applied();
@@ -135,11 +143,17 @@ export class NodeFeeds implements CarrierScope, Feeds {
       parts.push(...outboxParts(evaluator));
       for (const feed of evaluator.feeds.list.feeds) {
         feeds.set(feed.id, feed);
-        const part = this.checkStream(evaluator, feed);
-        if (part !== undefined) parts.push(part);
+        const key = stateKey(feed);
+        if (placement.siteOf(slotOfRow(key)!).evaluator !== evaluator) continue;
+        const state = stateOf(feed, evaluator.feeds.stored(key));
+        states.push(state);
+        parts.push(this.checkStream(evaluator, feed, state));
       }
     }
-    if (isCheck) this.note([...feeds.values()].map((feed) => reportOf(feed, parts, true)));
+    if (!isCheck) return;
+    const groups = placement.all.map(({ group }) => group);
+    this.torn.check(states, groups);
+    this.note([...feeds.values()].map((feed) => reportOf(feed, parts, true)));
   }
 
   /** Streams are not evicted. They must not push all other keys out, whose evictions would fill them further. */
@@ -149,11 +163,7 @@ export class NodeFeeds implements CarrierScope, Feeds {
     return { keepMs, maxBytes: maxDataBytes === 0 ? maxBytes : Math.min(maxBytes, share) };
   }
 
-  /** undefined unless the group has the stream. */
-  private checkStream(evaluator: Evaluator, feed: Feed): GroupPart | undefined {
-    const key = stateKey(feed);
-    if (this.database.options.placement.siteOf(slotOfRow(key)!).evaluator !== evaluator) return undefined;
-    const state = stateOf(feed, evaluator.feeds.stored(key));
+  private checkStream(evaluator: Evaluator, feed: Feed, state: FeedState): GroupPart {
     const header = storedStream(evaluator, feed);
     if (!isUsable(header)) return streamPart(state, true);
     if (
@@ -211,18 +221,21 @@ export class NodeFeeds implements CarrierScope, Feeds {
     );
   }
 
+  private askStatus(request: StatusRequest, done: (status: GroupStatus | undefined) => void): void {
+    const deadlineMs = this.clock.monotonicMs() + STATUS_TIMEOUT_MS;
+    this.runner.run(this.status, request, { consistency: "strong", deadlineMs }, (outcome) =>
+      done(outcome.kind === "done" ? outcome.value : undefined),
+    );
+  }
+
   list(done: (reports: readonly FeedReport[] | undefined) => void): void {
     const { all, standby } = this.database.options.placement;
-    const options = {
-      consistency: "strong",
-      deadlineMs: this.clock.monotonicMs() + STATUS_TIMEOUT_MS,
-    } as const;
     const statuses: (GroupStatus | undefined)[] = all.map(() => undefined);
     let open = all.length;
     const asked = all.map(({ group }) => group);
     asked.forEach((group, at) =>
-      this.runner.run(this.status, { group }, options, (outcome) => {
-        if (outcome.kind === "done") statuses[at] = outcome.value;
+      this.askStatus({ group }, (status) => {
+        statuses[at] = status;
         if (--open === 0) done(reportsOf(asked, statuses, standby !== undefined));
       }),
     );

@@ -100,6 +100,7 @@ test("the state beside a stream", () => {
 test("a delivery and its answer", () => {
   const { codec } = deliveryOperation({
     isRemoved: () => false,
+    lacks: () => false,
     recoveredMs: () => 0,
     limitsOf: () => definition,
   });
