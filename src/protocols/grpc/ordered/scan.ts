@@ -1,7 +1,8 @@
 // A scan over any number of groups. It reads one page after another, all at the same time.
 //
 // Without a timestamp, it first reads one page of current values. Most scans end there. Any other scan drops that page, takes a
-// time from the groups' clocks, and begins again.
+// time from the groups' clocks, and begins again. A standby always takes a time: its rows can be ahead of that, so a long scan
+// would lack keys that a short one has shown.
 import type { Call } from "./call";
 import { MAX_SCAN_BYTES } from "./limits";
 import type { OrderedOperations } from "./operations/all-operations";
@@ -54,7 +55,15 @@ export class Scan {
     const { request } = this;
     const range = request.limit === 0 || isEmpty(request) ? undefined : this.wantedPart(request);
     if (range === undefined) this.call.answer([]);
+    else if (this.at === ZERO_TIME && this.surroundings.placement?.standby !== undefined) this.beginAtTime();
     else this.read(range);
+  }
+
+  private beginAtTime(): void {
+    latestClock(this.call, this.surroundings, (time) => {
+      this.at = time;
+      this.begin();
+    });
   }
 
   /** Skips the leading keys of groups that the client has not asked for. */
@@ -82,12 +91,7 @@ export class Scan {
     const { call, surroundings } = this;
     if (status !== "read") return call.fail(READ_REFUSALS[status]);
     const next = rest === null || entries.length === limit ? undefined : this.wantedPart(rest);
-    if (next !== undefined && this.at === ZERO_TIME) {
-      return latestClock(call, surroundings, (time) => {
-        this.at = time;
-        this.begin();
-      });
-    }
+    if (next !== undefined && this.at === ZERO_TIME) return this.beginAtTime();
     const bytes = entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     this.bytes += bytes;
     if (this.bytes > MAX_SCAN_BYTES) return call.fail(SCAN_TOO_LARGE);
