@@ -164,7 +164,6 @@ export class EvaluationNotes {
     const isLong = context.reader === this.evaluator.longWrites.session;
     const isWhole = !isNested(spec, context);
     if (isLong && isWhole) {
-      // Its client may leave before it ends.
       this.process.operationOf(context.connection as ClientLoop).isUnderWay = true;
       this.expired.length = 0;
     } else if (spec.name === "exec" && context.reader === context.session && this.goesLong(context)) {

@@ -163,11 +163,8 @@ export class Clients {
   }
 
   private leaveUndecided(process: SimProcess, operation: Operation): void {
-    const { order, isUnderWay } = operation;
-    if (order === undefined && isUnderWay !== true) {
-      operation.excluded = true;
-      return;
-    }
+    // Without an order, it may be a long write that waits for its turn.
+    const { order } = operation;
     operation.returned = Number.POSITIVE_INFINITY;
     const entry = { operation, process };
     if (order !== undefined && this.node().epoch > order.epoch) this.decide(entry);
