@@ -238,8 +238,9 @@ export class Execution {
     const { accounting, monitors } = client.server;
     const changesClient =
       command.spec.name === "exec" ? client.transaction.changesClient : command.changesClient;
-    // MONITOR has shown a command when it began to wait.
-    const isShown = !monitors.isEmpty && !client.runsAgain;
+    // MONITOR has shown a command when it began to wait, and a stand-in's MULTI when its client sent it.
+    const isShown =
+      !monitors.isEmpty && !client.runsAgain && (client.homeNode === undefined || command.name !== "multi");
     if (client.awaitsAllNodes) this.awaitAllNodes(sequence);
     accounting.watcher?.ran(command, client.args, client.database);
     this.life.answered(command, sequence, changesClient);
