@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { slotOfString } from "../../../../../src/base/primitives/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { moveSlot, newShardedCluster } from "../redis-cluster";
-import type { RedisClusterOptions } from "../redis-cluster";
+import type { RedisCluster, RedisClusterOptions } from "../redis-cluster";
 import { RedisNode } from "../redis-node";
 
 const [A, B, C] = [0, 1, 2].map((rest) =>
@@ -114,6 +114,15 @@ test("the slow log has carried commands, and MONITOR shows a pop once", () => {
   expect(monitor.taken()).toEqual([expect.stringContaining("BLPOP")]);
 });
 
+test.each(["INCR A", "INCR B", "INCR A; INCR C"])("MONITOR shows one MULTI for %s", (commands) => {
+  const { cluster, run } = begin();
+  const monitor = cluster.connect(2);
+  run("MONITOR", monitor);
+  run(`MULTI; ${commands}; EXEC`);
+  const names = monitor.taken().map((line) => /"(\w+)"/.exec(String(line))![1]);
+  expect(names).toEqual(commandsOf(`MULTI; ${commands}; EXEC`).map(([name]) => name));
+});
+
 test("a right that is lost after QUEUED fails only its command, as in Redis", () => {
   const { cluster, run } = begin();
   run("ACL SETUSER u on nopass +@all ~*; AUTH u any; MULTI; INCR A; DECR B");
@@ -149,6 +158,65 @@ describe("a blocking pop over several groups", () => {
     for (const node of [1, 2, 3])
       expect(cluster.node(node).evaluators[node - 1]!.keyWaits.isEmpty).toBe(true);
   });
+
+  /** Node 3 keeps its answer to the next request of this kind, until the result is called. */
+  function holdAnswer(cluster: RedisCluster, kind: string): () => void {
+    const { transactions } = cluster.node(3);
+    const serve = transactions.serve.bind(transactions);
+    let release: (() => void) | undefined;
+    transactions.serve = (group, request, done) => {
+      if (request.kind !== kind) return serve(group, request, done);
+      transactions.serve = serve;
+      serve(group, request, (answer) => {
+        release = () => done(answer);
+      });
+    };
+    return () => release!();
+  }
+
+  test.each(["RPUSH C 1; RPUSH A 2", "MULTI; RPUSH C 1; RPUSH A 2; EXEC"])(
+    "prefers its first key, although the other group tells of its data sooner: %s",
+    (pushes) => {
+      const { client, cluster, run } = begin();
+      holdAnswer(cluster, "await");
+      run("BLPOP C A 0");
+      run(pushes, cluster.connect(1));
+      expect(client.taken()).toEqual([[C, "1"]]);
+    },
+  );
+
+  test("prefers a key that got its data after its group had answered, but before a later key did", () => {
+    const { client, cluster, run } = begin();
+    const { transactions } = cluster.node(1);
+    const serve = transactions.serve.bind(transactions);
+    let release: () => void;
+    transactions.serve = (...request) => {
+      transactions.serve = serve;
+      release = () => serve(...request);
+    };
+    run("RPUSH B backlog; BLPOP C A B 0");
+    for (const push of ["RPUSH C 1", "RPUSH A 2"]) run(push, cluster.connect(3));
+    release!();
+    cluster.pass(4 * TICK_MS);
+    expect(client.taken()).toEqual([[C, "1"]]);
+  });
+
+  test.each(["leaves", "is unblocked"])(
+    "takes nothing if its client %s while earlier keys are checked",
+    (how) => {
+      const { client, cluster, run } = begin();
+      const [id] = run("CLIENT ID; BLPOP C A 0");
+      const release = holdAnswer(cluster, "find");
+      const other = cluster.connect(2);
+      run("RPUSH A 1", other);
+      if (how === "leaves") client.endInput();
+      else run(`CLIENT UNBLOCK ${Number(id)} ERROR`, other);
+      release();
+      expect(run("LLEN A", other)).toEqual([1]);
+      if (how !== "leaves")
+        expect(run("LPOP B; RPUSH B 2; BLPOP B 0").slice(-3)).toEqual([null, 1, [B, "2"]]);
+    },
+  );
 
   test.each(["A", "B"])("goes on waiting for all keys if another client takes the element of %s", (key) => {
     const { client, cluster, run } = begin();
