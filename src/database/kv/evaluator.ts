@@ -387,6 +387,11 @@ export class Evaluator {
     this.keyWaits.add(waiter, this.databases.physical(waiter.database, undefined));
   }
 
+  /** For work after which no adapter serves the clients that wait. */
+  serveWaitersSoon(): void {
+    if (this.keyWaits.hasReady) this.scheduler.atTurnEnd("evaluate", () => this.keyWaits.serve());
+  }
+
   // ── Rounds (rounds/README.md) ─────────────────────────────────────────────────────────────────────────────────────
 
   /** Whether the open batches of both groups can be committed together. */

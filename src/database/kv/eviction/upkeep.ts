@@ -32,7 +32,11 @@ export class Upkeep {
     const session = evaluator.beginLatest(attempt);
     session.uses.areCounted = false;
     const result = change();
-    if (result !== notReady) return evaluator.finish() < 0 ? undefined : result;
+    if (result !== notReady) {
+      const sequence = evaluator.finish();
+      evaluator.serveWaitersSoon();
+      return sequence < 0 ? undefined : result;
+    }
     if (session.awaitedLock === undefined)
       return new Promise((done) => evaluator.loadThen(() => done(this.evaluate(change, attempt + 1))));
     evaluator.abandon();

@@ -107,7 +107,7 @@ export class Invitation implements KeyWaiter {
     if (!this.isInvited) return keyWaits.delete(this);
     keyWaits.declined(this);
     // An evaluation may be under way now.
-    this.scheduler.atTurnEnd("evaluate", () => keyWaits.serve());
+    this.evaluator.serveWaitersSoon();
   }
 
   private lapse(userKey: ByteString): void {

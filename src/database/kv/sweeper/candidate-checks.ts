@@ -35,6 +35,8 @@ export class CandidateChecks {
       return;
     }
     evaluator.finish();
+    // Clients may wait for a stream that has expired.
+    evaluator.serveWaitersSoon();
     if (outcome) this.found = true;
   }
 }

@@ -61,7 +61,7 @@ export class DataWaits {
     if (isStream) return;
     // The command may have come for one key, while another one got data.
     evaluator.keyWaits.lookAgain(invitation);
-    scheduler.atTurnEnd("evaluate", () => evaluator.keyWaits.serve());
+    evaluator.serveWaitersSoon();
   }
 
   /** An attempt has ended. If its command has not begun to wait again since, it gives up its place. */

@@ -270,3 +270,13 @@ test("a full node takes writes again as soon as it has keys to evict", async () 
   dataLimit.changed();
   expect(dataLimit.isFull).toBe(false);
 });
+
+test("a blocked reader learns that its stream was evicted, although no command follows", async () => {
+  const cache = new Cache();
+  const reader = cache.node.connect();
+  cache.client.call("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
+  reader.send(["XREADGROUP", "GROUP", "g", "c", "BLOCK", 0, "STREAMS", "s", ">"]);
+  cache.node.advance(100);
+  await cache.shrink(0.1, "allkeys-lru");
+  expect(reader.taken()).toEqual(["UNBLOCKED the stream key no longer exists"]);
+});

@@ -43,6 +43,16 @@ test("expired keys that nothing reads are removed together with their elements",
   expect(node.spaces).toEqual({ headers: 1, elements: 0, tombstones: 0 });
 });
 
+test("a blocked reader learns that its stream has expired, although no command follows", () => {
+  const node = new SweptNode();
+  node.ask("XGROUP CREATE s g $ MKSTREAM", "PEXPIRE s 100");
+  const reader = node.client();
+  reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
+  node.settle();
+  node.live(2000);
+  expect(String(reader.replies())).toContain("UNBLOCKED the stream key no longer exists");
+});
+
 test("the rows and tombstones of flushed databases are removed", () => {
   const node = new SweptNode();
   node.ask("SET a 1", `HSET h f ${LONG}`, `HSET g f ${LONG}`, "DEL g", "SELECT 3", "SET b 1");
