@@ -52,6 +52,11 @@ export class PrivateDisk {
     this.holder.stdin?.end();
   }
 
+  /** Resolves when the disk is gone after `remove`. If its directory is deleted earlier, Linux may keep its mounts for good. */
+  async removed(): Promise<void> {
+    if (this.holder.exitCode === null && this.holder.signalCode === null) await once(this.holder, "exit");
+  }
+
   /** `$0` is the disk's directory. */
   protected run(script: string, ...words: readonly string[]): Promise<void> {
     return systemCommand(...this.launcher, "sh", "-c", script, this.directory, ...words);

@@ -53,6 +53,7 @@ afterEach(() => folder.remove());
       });
     } finally {
       disk.remove();
+      await disk.removed();
     }
   },
   60_000,
