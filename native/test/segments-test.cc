@@ -311,6 +311,17 @@ TEST(SegmentsWhoseNumberAnEarlierReleaseUsedAgainAreReplayedWhole) {
   }
 }
 
+// The cache may still have pages of a failed sync, whose next writes ext4 would lose.
+TEST(SegmentsOfAnEarlierProcessAreNotUsedAgain) {
+  TemporaryDirectory directory;
+  SegmentHandle inherited, own;
+  Segments earlier, later;
+  CHECK(earlier.Open(rocksdb::FileSystem::Default(), directory.path()).ok() && earlier.Create(SegmentKind::kLog, &inherited).ok());
+  CHECK(later.Open(rocksdb::FileSystem::Default(), directory.path()).ok() && later.Create(SegmentKind::kLog, &own).ok());
+  CHECK(later.Remove(inherited->number).ok() && later.Remove(own->number).ok());
+  CHECK(!std::filesystem::exists(inherited->path) && std::filesystem::exists(own->path));
+}
+
 TEST(SegmentsThatAreDeletedHideNoDamageOfTheLog) {
   TemporaryDirectory directory;
   const DeletedSegment deleted = DeleteHighestSegment(directory.path());

@@ -1,5 +1,7 @@
 #include "instances/file-trees.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <memory>
 #include <vector>
@@ -32,11 +34,18 @@ Status WriteAgain(rocksdb::FileSystem* files, const std::string& path, uint64_t 
   std::unique_ptr<rocksdb::FSRandomRWFile> file;
   Status status = files->NewRandomRWFile(path, {}, &file, nullptr);
   std::string buffer(std::min<uint64_t>(to - from, size_t{1} << 20), '\0');
+  const bool has_bytes = from < to;
   for (rocksdb::Slice read; status.ok() && from < to; from += read.size()) {
     status = file->Read(from, std::min<uint64_t>(to - from, buffer.size()), {}, &read, buffer.data(), nullptr);
     if (status.ok()) status = read.empty() ? Status::Corruption("a file is too short", path) : file->Write(from, read, {}, nullptr);
   }
-  return status.ok() ? Status(file->Sync({}, nullptr)) : status;
+  if (status.ok()) status = file->Sync({}, nullptr);
+  if (!status.ok() || !has_bytes) return status;
+  std::unique_ptr<rocksdb::FSRandomAccessFile> cached;
+  status = files->NewRandomAccessFile(path, {}, &cached, nullptr);
+  // Linux drops only whole pages, and a large one may begin far before `from`.
+  const uint64_t page_bytes = static_cast<uint64_t>(getpagesize());
+  return status.ok() ? Status(cached->InvalidateCache(0, (to + page_bytes - 1) / page_bytes * page_bytes)) : status;
 }
 
 Status SyncDirectory(Env* env, const std::string& path) {

@@ -56,11 +56,11 @@ Status WriteAheadLog::Recover(uint64_t synced) {
     if (!file || file->file_bytes < end) return Status::Corruption("segment " + std::to_string(number) + " is missing or short");
     file->end = end;
   }
+  // Their numbers may be used again, so their records must not stay in any file.
   for (const SegmentHandle& file : files) {
     if (status.ok() && !ends.contains(file->number)) status = segments.Remove(file->number);
   }
-  // Their numbers may be used again, so their records must not stay in any file.
-  return status.ok() ? segments.LimitSpares(0) : status;
+  return status;
 }
 
 // The highest segment with a row may be the wrong one. Example: the values in segment 8 are deleted, and a record of segment 7 deletes its row.

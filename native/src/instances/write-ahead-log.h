@@ -70,7 +70,7 @@ class WriteAheadLog {
   Status Recover(uint64_t synced);
   /** Sets `end_` to where the replay begins: the first of the `ends` that a record follows, or else the last. */
   Status FindFlushedEnd(const std::vector<SegmentHandle>& files, const std::map<uint32_t, uint32_t>& ends);
-  /** Makes the complete records after the synced mark durable. Their process was killed before it synced them, or its sync has failed. */
+  /** Makes the complete records after the synced mark durable, or else invisible. Their process was killed before it synced them, or its sync has failed. */
   Status Settle(const Segment& segment, Address synced);
   Status Replay(const Segment& segment);
   /** Puts the rows of a record into the log instance. */

@@ -54,6 +54,7 @@ Status Segments::Open(std::shared_ptr<rocksdb::FileSystem> files, const std::str
     SegmentHandle segment;
     status = Add(number, kind, false, &segment);
   }
+  last_inherited_ = last_number_;
   return status;
 }
 
@@ -148,7 +149,7 @@ Status Segments::Remove(uint32_t number) {
   }
   uint64_t links = 0;
   const bool is_shared = !files_->NumFileLinks(segment->path, {}, &links, nullptr).ok() || links > 1;
-  if (is_shared) return files_->DeleteFile(segment->path, {}, nullptr);
+  if (is_shared || number <= last_inherited_) return files_->DeleteFile(segment->path, {}, nullptr);
   std::lock_guard<std::mutex> lock(mutex_);
   spares_.push_back(std::move(segment));
   return Status::OK();

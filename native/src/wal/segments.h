@@ -93,7 +93,10 @@ class Segments {
   /** Call this after the last row that referred to a segment has changed. Returns the argument for IsPinned. */
   uint64_t Retire();
   bool IsPinned(uint32_t number, uint64_t retirement) const;
-  /** Makes the file a spare one, or deletes it if a checkpoint shares it. */
+  /**
+   * Makes the file a spare one. It is deleted instead if a checkpoint shares it, or if an earlier process has written it. That one's
+   * sync may have failed, and ext4 can lose all later writes to those pages.
+   */
   Status Remove(uint32_t number);
   /** Deletes the spare files beyond this size. */
   Status LimitSpares(uint64_t bytes);
@@ -112,6 +115,8 @@ class Segments {
   std::vector<SegmentHandle> spares_;
   std::vector<const SegmentPin*> pins_;
   uint32_t last_number_ = 0;
+  /** The highest number that Open has found. */
+  uint32_t last_inherited_ = 0;
   uint64_t retirements_ = 0;
 };
 
