@@ -17,7 +17,7 @@ rocksdb::Status RemoveTreeIfAny(rocksdb::Env* env, const std::string& path);
 /** Makes created, renamed and deleted entries of the directory durable. */
 /**
  * Writes the bytes [from, to) of a file onto themselves, and syncs it. After a failed sync, Linux still shows the unwritten pages and calls them
- * clean, so a second sync alone would succeed without them. Dropping them from the cache is no way out: ext4 may then refuse to read there.
+ * clean, so a second sync alone would succeed without them. Nor may they leave the cache before this write: ext4 may then refuse to read there.
  *
  * The ext4 of Linux 6.18 also loses the second write, without an error, because its blocks stay marked as unwritten. So the pages are dropped
  * afterwards. The caller must read them again, and then sees only the bytes that the disk has.
