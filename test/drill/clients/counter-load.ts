@@ -22,7 +22,7 @@ export interface CounterProtocol {
   /** Returns false if it must be repeated. */
   prepare(post: Post): Promise<boolean>;
   increment(post: Post, keys: readonly string[]): Promise<Answer | undefined>;
-  outcomeOf(httpStatus: number): Outcome["kind"];
+  outcomeOf(answer: Answer): Outcome["kind"];
   /** undefined if the read has failed. */
   read(post: Post, keys: readonly string[]): Promise<number[] | undefined>;
 }
@@ -83,7 +83,7 @@ export class CounterLoad {
     while (!this.isStopped) {
       if (random.chance(READ_CHANCE)) this.compare(pair, await protocol.read(post, pair.keys));
       const answer = await protocol.increment(post, pair.keys);
-      const outcome = answer === undefined ? "unknown" : protocol.outcomeOf(answer.status);
+      const outcome = answer === undefined ? "unknown" : protocol.outcomeOf(answer);
       if (outcome === "answered") {
         pair.count++;
         this.successes++;
@@ -122,9 +122,13 @@ export class CounterLoad {
     const ms = performance.now() - sentMs;
     if (answer === undefined) observer("unknown", ms, UNANSWERED[timeout.aborted ? "late" : "lost"]);
     else if (answer.status === 200) observer("answered", ms);
-    else observer(this.protocol.outcomeOf(answer.status), ms, `${name}: HTTP ${answer.status}`);
+    else observer(this.protocol.outcomeOf(answer), ms, `${name}: HTTP ${answer.status} ${errorOf(answer)}`);
     return answer;
   };
+}
+
+function errorOf(answer: Answer): string {
+  return answer.error?.code ?? String(answer["__type"]).replace(/.*#/, "");
 }
 
 export const ROUTER_COUNTERS: CounterProtocol = {
@@ -135,7 +139,7 @@ export const ROUTER_COUNTERS: CounterProtocol = {
       queries: keys.map((key) => ({ query: `INCR ${key}` })),
     });
   },
-  outcomeOf: (status) => (status === 200 ? "answered" : status === 503 ? "notRun" : "unknown"),
+  outcomeOf: ({ status }) => (status === 200 ? "answered" : status === 503 ? "notRun" : "unknown"),
   async read(post, keys) {
     const answer = await post("router", "/v1/execute", { query: `MGET ${keys.join(" ")}` });
     return answer?.status === 200 ? answer.rows!.map(Number) : undefined;
@@ -164,7 +168,7 @@ export const DYNAMODB_COUNTERS: CounterProtocol = {
       KeySchema: [{ AttributeName: "id", KeyType: "HASH" }],
       BillingMode: "PAY_PER_REQUEST",
     });
-    return answer?.status === 200 || String(answer?.["__type"]).endsWith("ResourceInUseException");
+    return answer?.status === 200 || (answer !== undefined && errorOf(answer) === "ResourceInUseException");
   },
   increment(post, keys) {
     const addition = {
@@ -175,7 +179,11 @@ export const DYNAMODB_COUNTERS: CounterProtocol = {
     const TransactItems = keys.map((key) => ({ Update: { ...addition, Key: { id: { S: key } } } }));
     return callDynamoDb(post, "TransactWriteItems", { TransactItems });
   },
-  outcomeOf: (status) => (status === 200 ? "answered" : status === 400 ? "notRun" : "unknown"),
+  outcomeOf(answer) {
+    if (answer.status === 200) return "answered";
+    const isRefused = [400, 503].includes(answer.status) && errorOf(answer) !== "OutcomeUnknownException";
+    return isRefused ? "notRun" : "unknown";
+  },
   async read(post, keys) {
     const TransactItems = keys.map((key) => ({ Get: { TableName, Key: { id: { S: key } } } }));
     const answer = await callDynamoDb(post, "TransactGetItems", { TransactItems });

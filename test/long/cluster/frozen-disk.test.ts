@@ -96,6 +96,7 @@ async function closesPorts(
   } finally {
     disk.remove();
     await Promise.all(servers.map((server) => server.kill()));
+    await disk.removed();
     directory.remove();
   }
 }

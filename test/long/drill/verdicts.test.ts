@@ -62,6 +62,7 @@ testInFolder("a power cut loses exactly what was not synced", async (folder) => 
     expect(readFileSync(join(disk.path, "log"), "utf8")).toBe("synced");
   } finally {
     disk.remove();
+    await disk.removed();
   }
 });
 
