@@ -10,6 +10,11 @@ const ITEM_BYTES = 1024;
 /** A command that visits more elements than this begins as a long one. */
 export const ELEMENTS_A_TURN = 1000;
 
+/** The same for a command that builds a result. Over several groups its first turn may be longer, and a long form costs three times as much. */
+export function combinedATurn({ spansGroups }: { readonly spansGroups: boolean }): number {
+  return spansGroups ? 3 * ELEMENTS_A_TURN : ELEMENTS_A_TURN;
+}
+
 /** The same for a command that only copies or compares packed elements. If they are not in memory, its first turn ends by time. */
 export const COPIED_A_TURN = 10_000;
 

@@ -13,7 +13,7 @@ import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
 import { resultLimit, storeResult } from "../collections/stored-result";
-import { COPIED_A_TURN, ELEMENTS_A_TURN } from "../pace";
+import { COPIED_A_TURN, ELEMENTS_A_TURN, combinedATurn } from "../pace";
 import { intersection } from "./set-algebra";
 import type { SetOperation } from "./set-algebra";
 
@@ -51,7 +51,7 @@ export function storing(operation: SetOperation, event: string): (context: DataC
     const { args, connection } = context;
     const sets = yield* lookUpAll(context, [ValueType.set], 2, args.count);
     if (sets === undefined) return;
-    const isLong = haveManyMembers(sets, ELEMENTS_A_TURN);
+    const isLong = haveManyMembers(sets, combinedATurn(connection));
     if (isLong) yield "long";
     const { session } = context;
     const database = session.database(connection.database);

@@ -13,7 +13,7 @@ import type { Matches } from "../collections/member-lookup";
 import { ranksOf } from "../collections/named-runs";
 import { lookUpAll } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
-import { COPIED_A_TURN, ELEMENTS_A_TURN, Pace } from "../pace";
+import { COPIED_A_TURN, Pace, combinedATurn } from "../pace";
 import { MemberSource, scoreIn } from "./member-source";
 import type { ScoredMember, ScoredPage } from "./member-source";
 import { replyCount, replyElements } from "./element-replies";
@@ -252,7 +252,10 @@ export function combination(operation: Operation, outcome: Outcome): (context: D
     );
     const options = yield* optionsOf(args, optionsAt, inputs, operation, outcome);
     if (typeof options === "string") return reply.error(options);
-    if (workOf(operation, inputs) > (operation === "union" ? ELEMENTS_A_TURN : COPIED_A_TURN / 2))
+    if (
+      workOf(operation, inputs) >
+      (operation === "union" ? combinedATurn(context.connection) : COPIED_A_TURN / 2)
+    )
       yield "long";
     if (outcome === "count") return yield* replyWithCount(context, inputs, options);
     yield* withResultSize(context.server, (size) => answer(context, inputs, options, size));

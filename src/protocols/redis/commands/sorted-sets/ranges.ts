@@ -7,7 +7,7 @@ import { ERR_BYLEX_SCORES, ERR_NOT_INTEGER, ERR_RANK_LIMIT, ERR_SYNTAX } from ".
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { FIRST_PAGE_ELEMENTS, eachParts } from "../collections/counted-tree/leaf-parts";
-import { COPIED_A_TURN, ELEMENTS_A_TURN } from "../pace";
+import { COPIED_A_TURN, ELEMENTS_A_TURN, combinedATurn } from "../pace";
 import { replyCount, replyWithParts } from "./element-replies";
 import { isWorthRebuilding } from "../prepared-write";
 import { rangeOf } from "./element-ranges";
@@ -145,7 +145,7 @@ export function* zrangestore(context: DataContext): Steps {
   const set = yield* loaded(() => readSortedSet(context, 2));
   if (set === undefined) return;
   const ranks = set === null ? { from: 0, to: 0 } : yield* loaded(() => selectedRanks(set, selection));
-  if (ranks.to - ranks.from > ELEMENTS_A_TURN) yield "long";
+  if (ranks.to - ranks.from > combinedATurn(context.connection)) yield "long";
   yield* storeSortedSet(context, args.string(1), "zrangestore", function* (builder) {
     if (set === null) return;
     yield* set.eachPage(ranks.from, ranks.to, false, (elements) => {

@@ -33,10 +33,10 @@ export function runStepsInTurn(
   for (;;) {
     const step = steps.next();
     if (step.done === true) return;
-    if (step.value === "pause") {
+    const isOverGroups = isSpanning || client.session !== client.evaluator.session;
+    if (step.value === "pause" || (step.value === "stage" && isOverGroups)) {
       const nowMs = client.server.clock.monotonicMs();
       pausedMs ??= nowMs;
-      const isOverGroups = isSpanning || client.session !== client.evaluator.session;
       if (nowMs < pausedMs + (isOverGroups ? SPANNING_SLICE_MS : SLICE_MS)) continue;
     }
     steps.return();

@@ -182,6 +182,47 @@ describe("a STORE command", () => {
     expect([scene.reply(), other.call(...question), scene.transactions]).toEqual([length, answer, 0]);
   });
 
+  describe.each<[Words]>([
+    [["SUNIONSTORE", TO, THIRD]],
+    [["ZUNIONSTORE", TO, 1, THIRD]],
+    [["ZRANGESTORE", TO, THIRD, 0, -1]],
+  ])("%j with a result of medium size", (words) => {
+    const members = MEMBERS.slice(0, 2500);
+    const isSet = words[0] === "SUNIONSTORE";
+
+    /** Returns how often rows were staged ahead. */
+    function stagings(scene: Scene): number {
+      const keepStaged = jest.spyOn(scene.node.evaluators[2]!.longWrites, "keepStaged");
+      scene.slow.send(...words);
+      expect([scene.reply(), scene.transactions]).toEqual([members.length, 0]);
+      const stored = isSet ? scene.other.call("SMEMBERS", TO) : scene.other.call("ZRANGE", TO, 0, -1);
+      expect(new Set(stored as string[])).toEqual(new Set(members));
+      return keepStaged.mock.calls.length;
+    }
+
+    function filledScene(): Scene {
+      const scene = new Scene();
+      if (isSet) scene.other.call("SADD", THIRD, ...members);
+      else scene.other.call("ZADD", THIRD, ...members.flatMap((member) => [1, member]));
+      return scene;
+    }
+
+    test("ends in its first turn", () => expect(stagings(filledScene())).toBe(0));
+
+    test("stages its rows ahead if that turn takes too long", () => {
+      const scene = filledScene();
+      const { clock } = scene.node.server;
+      const now = clock.monotonicMs.bind(clock);
+      let lostMs = 0;
+      jest.spyOn(clock, "monotonicMs").mockImplementation(() => {
+        const isOverGroups = scene.node.evaluators.some((each) => each.activeSession !== each.session);
+        if (isOverGroups && lostMs < 50) lostMs += 10;
+        return now() + lostMs;
+      });
+      expect(stagings(scene)).toBe(1);
+    });
+  });
+
   test("is made again if a source changes", () => {
     const scene = new Scene().begin("SUNIONSTORE", TO, FROM, THIRD);
     scene.other.call("EVAL", `return redis.call('SADD', '${THIRD}', 'late')`, 1, `{${THIRD}}`);
