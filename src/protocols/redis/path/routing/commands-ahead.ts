@@ -5,6 +5,7 @@
 //   ├────────── one transaction ──────┤
 //
 // Without it, the pipeline would wait for a commit at each change of leader, and each command over several groups would need a transaction of its own.
+import { reached } from "../../../../base/primitives/index";
 import type { Site } from "../../../../database/kv/index";
 import { ParseStatus } from "../../../../formats/resp/index";
 import type { Arguments, CommandParser } from "../../../../formats/resp/index";
@@ -111,7 +112,7 @@ export class CommandsAhead {
     for (let count = first.queued?.length ?? 1; count < (fansOut ? ALIKE_COMMANDS : MAX_SHARED_COMMANDS);) {
       const next = this.nextOf(ahead);
       if (next === undefined || !isSmall(next) || pendingBytes - ahead.pendingBytes > MAX_SHARED_BYTES) break;
-      if (next.site === undefined ? fansOut || !this.mayShare(next) : !this.mayJoin(next)) break;
+      if (next.site === undefined ? fansOut || !this.mayShare(next) : !this.mayJoin(next, first)) break;
       if (alike === commands.length && this.follows(next.site, first.site) && ++alike > ALIKE_COMMANDS) break;
       commands.push(next);
       count += next.queued?.length ?? 1;
@@ -163,18 +164,25 @@ export class CommandsAhead {
     });
   }
 
-  /** Whether a command of one group may run in a transaction, which it does not need. A script would need its rows fetched. */
-  private mayJoin(ahead: CommandAhead): boolean {
+  /**
+   * Whether a command of one group may run in a transaction, which it does not need. A script would need its rows fetched. So it joins only
+   * if the `first` command is the same script: then it will probably reach for keys of other groups, too.
+   */
+  private mayJoin(ahead: CommandAhead, first?: CommandAhead): boolean {
     const { acceptsStaleReads, server, transaction } = this.client;
     const { command, queued, site } = ahead;
     if (site!.leader === 0 || transaction.hasWatched || (acceptsStaleReads && command.isRead)) return false;
     // Only the leader of a single command refuses it for lack of space. And no MULTI fans out.
     if (server.settings.ordersPipelines ? server.diskSpace.isRefusedSomewhere : queued !== undefined)
       return false;
-    return (
-      (queued ?? [ahead]).every((each) => each.command.hasFixedKeys || each.command.usesOnlyItsKeys) &&
-      this.mayShare(ahead)
+    const needsNoRows = (queued ?? [ahead]).every(
+      (each) => each.command.hasFixedKeys || each.command.usesOnlyItsKeys,
     );
+    if (!needsNoRows) {
+      if (first === undefined || !isSameScript(first, ahead)) return false;
+      reached("a script of one group joins a transaction");
+    }
+    return this.mayShare(ahead);
   }
 
   /** Whether a command for `site` need not wait for one that is under way to `earlier`. */
@@ -193,6 +201,12 @@ function isSmall(ahead: CommandAhead): boolean {
     bytes += bytesOfWords(args);
   }
   return words <= MAX_WORDS && bytes <= MAX_SHARED_BYTES;
+}
+
+function isSameScript(one: CommandAhead, other: CommandAhead): boolean {
+  const { args, command } = one;
+  if (command !== other.command || command.spec.group !== "scripting") return false;
+  return args.string(1) === other.args.string(1);
 }
 
 function bytesOfWords(args: Arguments): number {

@@ -56,6 +56,23 @@ test("the scripts of a pipeline share one transaction, and their keys are read t
   expect(reads).toBe(5);
 });
 
+test("so does the same script if its named keys happen to lie in one group", () => {
+  const jobs = Array.from({ length: 50 }, (_, data): Words => [
+    "EVAL",
+    ADD_JOB,
+    2,
+    A,
+    data % 3 === 1 ? `{${A}}list` : B,
+    data,
+  ]);
+  expect(runBoth(jobs).transactions).toBe(1);
+});
+
+test("another script of one group runs on its leader", () => {
+  const other: Words = ["EVAL", "return redis.call('INCR', KEYS[1])", 1, C];
+  expect(runBoth([addJob(1), other, addJob(2)]).transactions).toBe(2);
+});
+
 test("errors stay with their commands", () => {
   const { transactions } = runBoth([
     ["MSET", A, 1, B, "text"],
