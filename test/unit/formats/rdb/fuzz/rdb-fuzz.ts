@@ -15,6 +15,7 @@ import {
   readLibraries,
 } from "../../../../../src/formats/rdb/index";
 import { Opcode } from "../../../../../src/formats/rdb/format";
+import { memoryOf } from "../../../../support/cluster/process-memory";
 import { redisValues } from "../redis-values";
 import { RedisNode } from "../../../protocols/redis/redis-node";
 import type { CommandClient } from "../../../protocols/redis/redis-node";
@@ -147,7 +148,8 @@ function main(seed: number, rounds: number): FuzzCounts {
       throw new Error(`seed ${seed}, round ${round}, value ${shown}`, { cause: error });
     }
   }
-  const peakMib = process.resourceUsage().maxRSS / 1024;
+  // The peak of `process.resourceUsage` includes the memory that the parent had at the fork.
+  const peakMib = memoryOf(process.pid).peakBytes / 2 ** 20;
   ok(peakMib < MAX_PROCESS_MIB, `seed ${seed} has taken ${peakMib} MiB`);
   return counts;
 }
