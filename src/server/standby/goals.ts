@@ -1,6 +1,6 @@
 // Decides from an archive's window how far a standby goes next, or that its log does not go on.
 import { chainOf, goesBack, latestOf, listingOf, spanAt, timesOf } from "../../storage/archive-files/index";
-import type { ArchiveFiles, ArchiveWindow, Span } from "../../storage/archive-files/index";
+import type { ArchiveFiles, ArchiveWindow, ShardEnd, Span } from "../../storage/archive-files/index";
 import { ERA_MS, eraOf, timeInEra } from "../../base/primitives/index";
 import type { Position } from "./standby-rows";
 
@@ -106,6 +106,14 @@ function lostFiles(shard: number): Break {
 
 function hasHistories({ shards }: Span, positions: StandbyProgress["positions"]): boolean {
   return [...positions].every(
-    ([shard, { history }]) => !(shard in shards) || (shards[shard]!.history ?? 0) === history,
+    ([shard, position]) => !(shard in shards) || mayShareLog(shards[shard]!, position),
+  );
+}
+
+/** A primary that was put back begins no new history if the store has lost all files. But within one log, times never fall. */
+function mayShareLog({ history = 0, lastIndex, lastMs = 0, idle }: ShardEnd, position: Position): boolean {
+  const end = idle ?? { index: lastIndex, ms: lastMs };
+  return (
+    history === position.history && (end.ms === 0 || end.index < position.index || end.ms >= position.ms)
   );
 }

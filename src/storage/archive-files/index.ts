@@ -23,5 +23,14 @@ export type { ArchivePlace, OpenArchive } from "./stores/open-archive";
 export { audit, isKnown, verify } from "./verification";
 export type { Audit } from "./verification";
 export { WRITE_EVERY_MS, existingWindow, readWindow, restOf, writeWindow, writeWindowCopy } from "./window";
-export type { ArchiveWindow, Incident, LogPoint, Loss, Span, StoredWindow, TimeRange } from "./window";
+export type {
+  ArchiveWindow,
+  Incident,
+  LogPoint,
+  Loss,
+  ShardEnd,
+  Span,
+  StoredWindow,
+  TimeRange,
+} from "./window";
 export { goesBack, latestOf, spanAt, spanWithStamp, timesOf } from "./window-times";

@@ -70,6 +70,23 @@ test("it starts again if no span has its history, also when that takes it back",
   expect(next(windowOf([span(100, 400, 7)]), at(500))).toMatch(/new history/);
 });
 
+describe("a primary that was put back keeps its history if the store has lost all files", () => {
+  const endingWith = (end: Span["shards"][string]) => windowOf([{ ...span(100, 900), shards: { 1: end } }]);
+  const place = at(ERA_MS + 500, 50);
+
+  test.each([
+    { lastIndex: 60, lastMs: 800 },
+    { lastIndex: 50, lastMs: 800 },
+    { lastIndex: 40, lastMs: 700, idle: { index: 55, ms: 800 } },
+  ])("the standby starts again when that log has reached its own entry at an earlier time: %j", (end) => {
+    expect(next(endingWith(end), place)).toMatch(/new history/);
+  });
+
+  test.each([{ lastIndex: 49, lastMs: 800 }, { lastIndex: 60 }])("%j proves nothing", (end) => {
+    expect(next(endingWith(end), place)).toBeUndefined();
+  });
+});
+
 test("its log goes on into a new era, whose time may be earlier", () => {
   const window = windowOf([span(100, 600), span(ERA_MS + 200, ERA_MS + 300)]);
   expect([500, 600, ERA_MS + 300].map((momentMs) => next(window, at(momentMs)))).toEqual([
