@@ -4,6 +4,7 @@
 // If a node says that a command was not run, the client tries another node. If it hears nothing for a while, it gives
 // up the connection, and the outcomes of its commands are unknown.
 import type { SeededRandom } from "../../../../src/base/primitives/index";
+import { COUNT_INTO } from "../../reference/scripts";
 import type { Operation } from "../../checks/history";
 import type { Swarm } from "../../swarm";
 import { TRANSACTION_SHARES, TransactionClient } from "../../workload/transaction-workload";
@@ -297,7 +298,10 @@ export class ClusterClients {
     for (let count = random.between(1, 4); count > 0; count--) {
       if (random.chance(0.4)) transactions.sendWithoutWaiting();
       else if (random.chance(0.3)) this.sendOn(link, { words: commands.onOneKey(random, this.newValue) });
-      this.sendOn(link, { words: commands.overGroups(random, this.newValue) });
+      const words = commands.overGroups(random, this.newValue);
+      this.sendOn(link, { words });
+      // The same script with one named key joins that transaction.
+      if (words[1] === COUNT_INTO) this.sendOn(link, { words: ["EVAL", COUNT_INTO, "1", ...words.slice(3)] });
     }
     if (random.chance(0.3)) transactions.sendWithoutWaiting();
   }
