@@ -133,6 +133,7 @@ test("a BLPOP whose reply is lost takes its element from the key that ended its 
   const lost = { words: ["BLPOP", "l0", "l1", "1"], database: 0, nowMs: 0, reply: undefined };
   expect(applyOperation(state, lost).reply).toBe("[l0 a]");
   expect(applyOperation(state, { ...lost, readyKey: "l1" }).reply).toBe("[l1 b]");
+  expect(applyOperation(state, { ...lost, readyKey: "l1", reply: "-WRONGTYPE" }).reply).toBe("[l1 b]");
   expect(applyOperation(state, { ...lost, words: lost.words.with(2, "x"), readyKey: "x" }).reply).toBe("nil");
 });
 

@@ -63,10 +63,11 @@ export function applyOperation(
     draft.watch(watchSet, words.slice(1));
     return { reply: OK, state: draft.state };
   }
-  if (words[0] === "BLPOP" && reply !== WRONG_TYPE) {
-    const keys = words.slice(1, -1);
-    const served = keys.filter((key) => reply?.startsWith(`[${key} `) ?? key === readyKey);
-    return { reply: popFirst(draft, served.length > 0 ? served : keys, true), state: draft.state };
+  if (words[0] === "BLPOP") {
+    const [keys, isWrong] = [words.slice(1, -1), reply === WRONG_TYPE];
+    const popped = isWrong ? undefined : reply;
+    const served = keys.filter((key) => popped?.startsWith(`[${key} `) ?? key === readyKey);
+    return { reply: popFirst(draft, served.length > 0 ? served : keys, !isWrong), state: draft.state };
   }
   if (words[0] === "SYNC") return { reply: dumpOf(state), state };
   if (mayWaitForEntries(words))
