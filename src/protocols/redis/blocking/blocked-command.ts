@@ -7,7 +7,7 @@
 //
 // A client is told that it has waited in vain only if its keys were certainly empty at some moment. Example: list l has an
 // element. A DEL is evaluated, and BLPOP l 0.1 finds nothing. Then the leader loses its leadership, and with it the DEL. So l was
-// never empty, and BLPOP must run again although its time is over.
+// never empty, and BLPOP must run again although its time is over. What the command itself has written must be committed, too.
 import type { ByteString } from "../../../base/primitives/index";
 import { isReleased } from "../../../database/kv/index";
 import type { AwaitedBatch, Evaluator, KeyWaiter } from "../../../database/kv/index";
@@ -30,8 +30,10 @@ export class BlockedCommand implements KeyWaiter {
   readonly holdsOthersBack = false;
   /** Why the wait should end without data. */
   private reason: "timeout" | "error" | undefined;
-  /** The keys had no data at some moment, and nothing can change that any more. */
+  /** The keys had no data at some moment since the command last wrote, and nothing can change that any more. */
   private hasFoundNothing = false;
+  /** How many of its runs on this node have written. */
+  private writes = 0;
   private readonly endMs: number;
   private cancelTimer: (() => void) | undefined;
   private cancelPoll: (() => void) | undefined;
@@ -71,6 +73,12 @@ export class BlockedCommand implements KeyWaiter {
     return this.hasFoundNothing || this.reason === "error" ? this.reason : undefined;
   }
 
+  /** The command has written in its latest run. What earlier runs have found no longer lets the wait end. */
+  wrote(): void {
+    this.writes++;
+    this.hasFoundNothing = false;
+  }
+
   /** The command has found nothing. This is certain when `batch` is committed. */
   foundNothing(batch?: AwaitedBatch): void {
     if (this.hasFoundNothing) return;
@@ -78,7 +86,9 @@ export class BlockedCommand implements KeyWaiter {
       this.hasFoundNothing = true;
       return;
     }
+    const { writes } = this;
     const released = (): void => {
+      if (writes !== this.writes) return;
       this.hasFoundNothing = true;
       if (this.hasEnded) this.client.server.scheduler.atTurnEnd("evaluate", () => this.wake());
     };

@@ -11,6 +11,8 @@ export interface KeyWait {
   readonly lastWords?: readonly ByteString[];
   /** For XREADGROUP: the group's name. Its clients share the entries of a stream, and each one gets others. */
   readonly consumerGroup?: ByteString;
+  /** The command has changed something although it has found nothing. XREADGROUP makes its consumer, for example. */
+  readonly hasWritten?: boolean;
 }
 
 // The leader answers a command of another node's client with this error if it has found nothing. The client's node then

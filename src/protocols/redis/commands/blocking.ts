@@ -39,8 +39,8 @@ export function hasChangedType(context: DataContext, at: number, type: number): 
  * The command has found nothing, and waits. Returns false within a transaction: the command then replies at once that there is
  * nothing.
  */
-export function awaitData({ connection }: DataContext, wait: KeyWait): boolean {
+export function awaitData({ connection, session }: DataContext, wait: KeyWait): boolean {
   if (connection.transaction.isRunning) return false;
-  connection.awaited = wait;
+  connection.awaited = session.hasWritten ? { ...wait, hasWritten: true } : wait;
   return true;
 }

@@ -22,6 +22,7 @@ export class DataWaits {
   beginHere(command: Command, wait: KeyWait, sequence: number): void {
     if (this.client.missedKey !== undefined) return this.client.missedKey();
     const blocked = this.blockedBy(command, wait);
+    if (wait.hasWritten === true) blocked.wrote();
     blocked.foundNothing({ source: this.client.evaluator, sequence });
     this.suspend(command, (resume) => blocked.waitHere(wait, resume));
   }

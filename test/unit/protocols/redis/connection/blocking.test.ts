@@ -357,6 +357,26 @@ describe("on a node that does not lead", () => {
       ]).toContainEqual([...deleting.taken(), ...waiting.taken()]);
     },
   );
+
+  test("a wait that has run again and made its consumer ends only when that is committed", () => {
+    const cluster = new RedisCluster();
+    cluster.lead(1);
+    const [swapping, waiting] = [cluster.connect(1), cluster.connect(1)];
+    for (const database of [0, 1]) {
+      swapping.call("SELECT", database);
+      swapping.call("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
+    }
+    waiting.send("XREADGROUP", "GROUP", "g", "c", "BLOCK", 100, "STREAMS", "s", ">");
+    cluster.pass(50);
+    cluster.hosts.isolate(1);
+    swapping.send("SWAPDB", 0, 1);
+    cluster.pass(100);
+    expect(waiting.taken()).toEqual([]);
+    cluster.hosts.heal();
+    cluster.pass(4 * ELECTION_MS);
+    expect([...swapping.taken(), ...waiting.taken()]).toEqual(["OK", null]);
+    expect(waiting.call("XINFO", "CONSUMERS", "s", "g")).toHaveLength(1);
+  });
 });
 
 test("a client of another node goes on waiting at the next leader, although its leader changes before it has asked for data", () => {
