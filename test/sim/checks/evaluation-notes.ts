@@ -41,7 +41,7 @@ function numbersOfOneGroup(): EvaluationNumbers {
 
 export class EvaluationNotes {
   private committedView = false;
-  /** The long read that is about to pin its view. */
+  /** The long read that is about to pin its view. A late copy of a forwarded one may do so after its client has the reply. */
   private pinning: Operation | undefined;
   private readonly lastOrders = new Map<number, Order>();
   /** The epoch in which a blocking command has found nothing. */
@@ -89,7 +89,7 @@ export class EvaluationNotes {
       locks.listeners.add(locked);
       pin((view) => {
         locks.listeners.delete(locked);
-        if (view !== undefined && operation !== undefined) {
+        if (view !== undefined && operation !== undefined && operation.reply === undefined) {
           operation.nowMs = view.nowMs;
           // The view may lack a transaction that was decided meanwhile. Then the read comes before that one.
           const { appliedSequence } = this.process;

@@ -385,12 +385,13 @@ export class RecoveryWorld extends ScriptedWorld {
     return leader!;
   }
 
-  /** Keys can move again, every shard has the library, and all copies agree. */
-  private async checkWork(): Promise<void> {
+  /** Keys can move again, every shard has the library, and all copies agree. The balancer may just be handing shard 1 to a new node. */
+  private async checkWork(mayRetry = true): Promise<void> {
     const { cluster, random } = this;
     const leader = await this.leaderOf(1);
     const { jobs } = leader.node!.cluster!;
-    await leader.inProcess(() => jobs.submit({ kind: "add" }, "operator"));
+    const answer = await leader.inProcess(() => jobs.submit({ kind: "add" }, "operator"));
+    if ("refusal" in answer && answer.refusal.status === "UNKNOWN" && mayRetry) return this.checkWork(false);
     await cluster.until("the jobs have ended", () => jobs.list().every(isFinished));
     assert(jobs.list().at(-1)?.state === "done", "a new shard gets its keys");
     this.count("abandoned jobs", jobs.list().filter(({ failure }) => failure?.includes("recovery")).length);
