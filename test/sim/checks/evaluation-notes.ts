@@ -196,8 +196,8 @@ export class EvaluationNotes {
   }
 
   /**
-   * Whether a blocking command has found nothing once more. It then keeps its first position. Its timeout does not wait for the
-   * batch of this evaluation, so the client's next read may come before that batch.
+   * Whether a blocking command has found nothing once more. It then keeps its position, unless that is of a pop which was lost.
+   * Its timeout does not wait for the batch of this evaluation, so the client's next read may come before that batch.
    */
   private goesOnWaiting({ connection, session }: CommandContext): boolean {
     if (connection.awaited === undefined) return false;
@@ -207,7 +207,7 @@ export class EvaluationNotes {
     const isCertain = origin.router.waits.blocked?.["hasFoundNothing"] === true;
     const wasWaiting = isCertain || this.waitingIn.get(operation) === this.process.epoch;
     this.waitingIn.set(operation, this.process.epoch);
-    return wasWaiting && !session.hasWritten;
+    return wasWaiting && !session.hasWritten && operation.writes?.includes(operation.order!) !== true;
   }
 
   private goesLong({ connection }: CommandContext): boolean {
