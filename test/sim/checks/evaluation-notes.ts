@@ -189,10 +189,7 @@ export class EvaluationNotes {
     // Reads and waits may delete expired keys, however often they run.
     if (!context.session.hasWritten || awaited !== undefined || spec.flags.includes("readonly")) return;
     const operation = this.process.operationOf(context.connection as ClientLoop);
-    if (context.session.fits) {
-      operation.writes ??= [];
-      operation.writes.push(operation.order!);
-    }
+    if (context.session.fits) operation.writes = [...(operation.writes ?? []), operation.order!];
   }
 
   /**

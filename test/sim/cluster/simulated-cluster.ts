@@ -1,6 +1,6 @@
 // The basis of a simulated cluster: nodes on an agenda of events in true time, the course of a run, and processes
 // that end when their disk has failed.
-import { assert, timeInEra } from "../../../src/base/primitives/index";
+import { Level, assert, timeInEra } from "../../../src/base/primitives/index";
 import type { SeededRandom } from "../../../src/base/primitives/index";
 import type { Figures, Swarm } from "../swarm";
 import { Trace } from "../trace";
@@ -145,7 +145,8 @@ export abstract class SimulatedCluster {
         link.abandon();
       }
     }
-    if (this.swarm.parts.get("lasting-1")?.includes("MTU") === true) await this.forbidFlapping();
+    const allProbe = nodes.every(({ release }) => release >= Level.probes);
+    if (allProbe && this.swarm.parts.get("lasting-1")?.includes("MTU") === true) await this.forbidFlapping();
     this.kept = undefined;
     this.swarm.hasDeadline = false;
   }
