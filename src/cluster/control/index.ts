@@ -112,6 +112,7 @@ export type {
   NodeActivity,
 } from "./administration/node-activity";
 export { leave } from "./membership/leaving";
+export { PRELOAD_SERVICE, Preloads } from "./membership/preloads";
 export { Disputes } from "./membership/disputes";
 export { MemberLogs } from "./membership/member-logs";
 export { Membership } from "./membership/membership";

@@ -6,7 +6,7 @@
 // An evaluator belongs to one JavaScript thread. Clock, scheduler and storage are passed in, so simulation runs this
 // very code.
 import { assert, timeInEra } from "../../base/primitives/index";
-import type { Clock, Scheduler } from "../../base/primitives/index";
+import type { ByteString, Clock, Scheduler } from "../../base/primitives/index";
 import type { GroupHandle } from "../../raft/host/index";
 import type { RowStorage } from "../../storage/engine/index";
 import { Backpressure } from "./batches/backpressure";
@@ -46,6 +46,7 @@ import { Ownership } from "./ownership/ownership";
 import { beginWith, finishSpan, loadSpan, mayJoin } from "./rounds/spanning-evaluation";
 import { SpanningSession } from "./rounds/spanning-session";
 import type { SlotOwners } from "./rounds/spanning-session";
+import { hotKeysOf } from "./rows/hot-keys";
 import { Loads } from "./rows/loads";
 import { MarkerRuns } from "./rows/marker-runs";
 import { Overlay } from "./rows/overlay";
@@ -209,6 +210,10 @@ export class Evaluator {
     if (!open.isEmpty || appliedSequence !== open.sequence - 1) return false;
     this.overlay.clear(open);
     return true;
+  }
+
+  hotKeys(pageRows: number): Generator<ByteString[], undefined> {
+    return hotKeysOf(this.cache, pageRows);
   }
 
   get cacheStatistics(): { rows: number; bytes: number; hitsTotal: number; missesTotal: number } {

@@ -11,6 +11,8 @@ export const Level = {
   stoppedArchives: 10,
   /** Transactions send their commands to the leaders, and a pop waits in several groups without a transaction. */
   carriedCommands: 10,
+  /** A leader names its hottest rows to its successor. */
+  preloads: 10,
 } as const;
 
 /** No node runs below this level. An older directory is migrated at the start. */

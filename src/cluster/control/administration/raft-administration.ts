@@ -36,7 +36,7 @@ interface Promotion extends Removal {
 /** The nodes of the cluster, and the members of the groups besides group 1. The leader of group 1 asks it. */
 export type MemberDirectory = Omit<Membership, "isReplaced" | "nodes" | "isSettled" | "join">;
 
-export interface RaftAdministrationOptions extends Needs<"scheduler" | "logger"> {
+export interface RaftAdministrationOptions extends Needs<"scheduler" | "logger" | "preload"> {
   readonly group: (id: number) => RaftGroup | undefined;
   readonly directory: MemberDirectory;
   readonly changes: LeaderChanges;
@@ -180,6 +180,8 @@ export class GroupAdministration {
       const next = nextLeader(report, transfer, this.addressOf);
       if ("refusal" in next || next.value === report.id) return next;
       const to = next.value;
+      await new Promise<void>((resolve) => this.options.preload(id, to, resolve));
+      if (group.leader !== report.id) return notLeading(group.report(), this.addressOf);
       if (!group.transferLeadership(to)) {
         return refused(
           "ABORTED",

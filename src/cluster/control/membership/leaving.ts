@@ -14,7 +14,9 @@ const STARTING_MS = 1500;
 const SILENCE_MS = 200;
 const MAX_SILENCE_LOOKS = 10;
 
-export interface LeavingNode extends Needs<"groups" | "scheduler" | "logger" | "clock" | "reports"> {
+export interface LeavingNode extends Needs<
+  "groups" | "scheduler" | "logger" | "clock" | "reports" | "preload"
+> {
   readonly changes: LeaderChanges;
   /** The number of requests that other nodes have forwarded to this one. */
   readonly servedRequests: () => number;
@@ -60,18 +62,27 @@ async function handOver(group: RaftGroup, node: LeavingNode): Promise<boolean> {
   };
   const waitMs = msUntilSuccessor(group.report(), node);
   if (waitMs > 0) await changes.until(isReplaced, waitMs);
+  const preloaded = await preloadSuccessor(group, node);
   let asked: number | undefined;
   for (let attempts = 0; ; attempts++) {
     await changes.until(() => isReplaced() || mayAsk(), HANDOVER_MS);
     if (isReplaced()) break;
     if (attempts === MAX_ATTEMPTS || !mayAsk()) return giveUp("No other node has taken over.");
-    const next = successor(group.report(), asked, node);
+    const next = successor(group.report(), node, asked, preloaded);
     if ("refusal" in next) return giveUp(next.refusal.reason);
     asked = next.value;
     group.transferLeadership(asked);
   }
   logger.info({ group: group.id, to: group.leader }, "this node has handed over its leadership");
   return true;
+}
+
+/** Resolves with the voter that was told the hottest rows. */
+async function preloadSuccessor(group: RaftGroup, node: LeavingNode): Promise<number | undefined> {
+  const next = successor(group.report(), node);
+  if ("refusal" in next) return undefined;
+  await new Promise<void>((resolve) => node.preload(group.id, next.value, resolve));
+  return next.value;
 }
 
 /** By the voter's latest report. Infinity if it stops, too. */
@@ -89,15 +100,19 @@ function msUntilSuccessor(report: GroupReport, node: LeavingNode): number {
   return leastMs === Infinity ? 0 : Math.ceil(leastMs);
 }
 
-/** The best voter. If possible, it has rehearsed, is ready, and is not the one that has just failed to take over. */
-function successor(report: GroupReport, failed: number | undefined, node: LeavingNode): Answer<number> {
+/** The best voter. If possible, it has preloaded or rehearsed, is ready, and is not the one that has just failed to take over. */
+function successor(
+  report: GroupReport,
+  node: LeavingNode,
+  failed?: number,
+  preloaded?: number,
+): Answer<number> {
   const { voters } = report.configuration;
   const others = voters.filter((id) => id !== failed);
   const ready = others.filter((id) => msUntilReady(id, node) === 0);
-  const warm = ready.filter(
-    (id) => node.reports.nodes.get(id)?.hasRehearsed === true && "value" in bestAmong([id], report, MAX_LAG),
-  );
-  const answers = [warm, ready, others]
+  const current = ready.filter((id) => "value" in bestAmong([id], report, MAX_LAG));
+  const warm = current.filter((id) => node.reports.nodes.get(id)?.hasRehearsed === true);
+  const answers = [current.filter((id) => id === preloaded), warm, ready, others]
     .filter(({ length }) => length > 0)
     .map((ids) => bestAmong(ids, report));
   return answers.find((answer) => "value" in answer) ?? bestAmong(voters, report);

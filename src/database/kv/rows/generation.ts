@@ -157,6 +157,17 @@ export class Generation {
     this.segments[reference >>> UNIT_BITS]!.used = (reference & UNIT_MASK) * 8 + sizeFor(bytes);
   }
 
+  /** All records in the order in which they were added, also replaced ones. May span turns: it ends if their memory is used again. */
+  *records(): Generator<HeaderRow, undefined> {
+    for (const segment of this.segments)
+      for (let at = 8; at < segment.used;) {
+        if (segment.epoch !== this.epoch) return;
+        const row = new HeaderRow(segment, at);
+        at += sizeFor(row.restEnd - at);
+        yield row;
+      }
+  }
+
   *filled(): IterableIterator<number> {
     // The caller may remove rows but must not add any: the slots move when the table grows.
     const { slots } = this;

@@ -100,6 +100,11 @@ export abstract class RecordTable {
     return this.old.rows === 0;
   }
 
+  /** The records of the young generation, and then those of the old one. */
+  *records(): Generator<HeaderRow, undefined> {
+    for (const generation of [this.young, this.old]) yield* generation.records();
+  }
+
   /** The newest row of the user key [start, end) of `source`. */
   find(database: number, source: Uint8Array, start: number, end: number): HeaderRow | undefined {
     return this.locate(keyHash(source, start, end) | 0, database, source, start, end)

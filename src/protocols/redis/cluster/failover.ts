@@ -1,6 +1,6 @@
 // The work behind FAILOVER: this node hands the leadership of its groups to another voter.
 //
-//   waiting-for-sync        looks for a voter that has nearly the whole log of a group
+//   waiting-for-sync        looks for a voter that has nearly the whole log of a group, and lets it read the hottest rows
 //   failover-in-progress    hands over, which takes a few round trips. Meanwhile, commands wait
 //
 // If the other voter does not take over, this node goes on leading and tries again, until the time is over. No write can get
@@ -31,6 +31,8 @@ interface Run {
   readonly to: number | undefined;
   readonly endMs: number;
   isForced: boolean;
+  /** By group, the voter that was told the hottest rows. */
+  readonly preloaded: Map<number, number>;
 }
 
 /** The progress of the other voters is no event. */
@@ -65,9 +67,9 @@ export class Failover {
   begin({ to, timeoutMs = Infinity, isForced }: FailoverRequest): void {
     if (this.run !== undefined) return;
     const { clock, scheduler } = this.options;
-    const run = { to, isForced, endMs: clock.monotonicMs() + timeoutMs };
+    const run: Run = { to, isForced, endMs: clock.monotonicMs() + timeoutMs, preloaded: new Map() };
     this.run = run;
-    scheduler.after(0, () => this.advance(run));
+    scheduler.after(0, () => this.preload(run, timeoutMs / 2));
   }
 
   /** Returns false if there was nothing to abort. If the other voter campaigns already, it may still win. */
@@ -75,6 +77,22 @@ export class Failover {
     const wasRunning = this.run !== undefined;
     this.run = undefined;
     return wasRunning;
+  }
+
+  private preload(run: Run, limitMs: number): void {
+    const { view } = this.options.topology;
+    let waiting = 1;
+    const oneEnded = (): void => {
+      if (--waiting === 0) this.advance(run);
+    };
+    for (const led of view.ledGroups) {
+      const [next] = this.successors(led, run, false);
+      if (next === undefined) continue;
+      run.preloaded.set(led.group, next);
+      waiting++;
+      view.preload(led.group, next, oneEnded, limitMs);
+    }
+    oneEnded();
   }
 
   private advance(run: Run): void {
@@ -109,6 +127,7 @@ export class Failover {
     const to = run.to === undefined || voters?.includes(run.to) === false ? undefined : run.to;
     const leastIndex = mayLag ? 0 : lastIndex - MAX_MISSING_ENTRIES;
     const syncedBy = (node: number): number => syncedIndexes.get(node) ?? 0;
+    const rankOf = (node: number): number => (node === run.preloaded.get(group) ? Infinity : syncedBy(node));
     return topology
       .others(topology.view.self)
       .filter(({ id, role, isConnected }) => {
@@ -119,7 +138,7 @@ export class Failover {
           (to === undefined || id === to)
         );
       })
-      .sort((one, other) => syncedBy(other.id) - syncedBy(one.id))
+      .sort((one, other) => rankOf(other.id) - rankOf(one.id))
       .map(({ id }) => id);
   }
 }

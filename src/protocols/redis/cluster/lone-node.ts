@@ -54,6 +54,10 @@ export class LoneNode implements ClusterView {
     return [{ group: 1, lastIndex, commitIndex, syncedIndexes: new Map() }];
   }
 
+  preload(_group: number, _to: number, done: () => void): void {
+    done();
+  }
+
   /** There is no other node. */
   handOver(): void {}
 }

@@ -68,6 +68,10 @@ export class ServerClusterView implements ClusterView {
     });
   }
 
+  preload(group: number, to: number, done: () => void, limitMs: number): void {
+    this.options.preload(group, to, done, limitMs);
+  }
+
   handOver(group: number, to: number): void {
     this.options.replicas.find((replica) => replica.group === group)?.raft.transferLeadership(to);
   }

@@ -21,8 +21,10 @@ import {
   Membership,
   MembershipUpkeep,
   NodeDirectory,
+  PRELOAD_SERVICE,
   PeerLevels,
   PlannedSwitch,
+  Preloads,
   REMOVAL_SERVICE,
   Release,
   RemovalChecks,
@@ -74,7 +76,7 @@ import { ServerClusterView } from "./cluster-view";
 
 /** A cluster builds these itself. */
 type OwnScope = "self" | "group" | "evaluator" | "directory" | "isConnected" | "addressOf" | "notLeading";
-type OwnCalls = "groups" | "isSettled" | "isRecovering" | "ask" | "untilAnswered";
+type OwnCalls = "groups" | "isSettled" | "isRecovering" | "ask" | "untilAnswered" | "preload";
 type OwnParts = "memberLogs" | "membership" | "release" | "administered" | "peerLevels" | "listeners";
 
 export interface ClusterOptions
@@ -117,6 +119,7 @@ export class Cluster {
   readonly addresses: () => Readonly<Record<"own" | "others", readonly string[]>>;
   private readonly directory: NodeDirectory;
   private readonly backups: Backups;
+  private readonly preloads: Preloads;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
   private readonly periodic: readonly { start(): void; stop(): void }[];
@@ -140,6 +143,8 @@ export class Cluster {
     });
     this.directory = directory;
     const isConnected = (node: number): boolean => this.network.links.isConnected(node);
+    this.preloads = new Preloads(options);
+    options.receiver.offer(PRELOAD_SERVICE, this.preloads.serve);
     /** Most parts need some of these. */
     const shared = {
       ...options,
@@ -151,6 +156,7 @@ export class Cluster {
       changes: options.calls.changes,
       ask: options.moves.ask,
       untilAnswered: options.moves.untilAnswered,
+      preload: this.preloads.preload,
       addressOf: (node: number): string => membership.addressOf(node),
       notLeading: (): Refused => notLeading(group.report(), shared.addressOf),
       isRecovering: (): boolean => options.bans.isUnfinished,
@@ -398,6 +404,7 @@ export class Cluster {
       servedRequests: () => this.network.servedRequests,
       drain: async () => void (await Promise.all(protocols.map(async (each) => each.drain?.()))),
       changes: calls.changes,
+      preload: this.preloads.preload,
       scheduler,
       logger,
       clock,

@@ -30,6 +30,40 @@ test.each([1, 3])("with %i shards, handovers cause no error, and no command runs
   });
 });
 
+async function blockCacheBytes(cluster: ProcessCluster, node: number): Promise<number> {
+  const client = await cluster.connect(node);
+  const info = String(await client.send("INFO", "memory"));
+  await client.close();
+  return Number(/used_memory_block_cache:(\d+)/.exec(info)![1]);
+}
+
+test.each<[string, (cluster: ProcessCluster, node: number) => Promise<unknown>]>([
+  ["FAILOVER", handOver],
+  ["a stop", (cluster, node) => cluster.stop(node)],
+  ["basalt raft transfer", (cluster) => cluster.raft("transfer")],
+])("after %s, the successor has the hot keys in memory before any client asks", async (_, begin) => {
+  const keys = Array.from({ length: 20_000 }, (__, at) => `key:${at}`);
+  await withCluster({ shards: 1 }, async (cluster) => {
+    const first = await cluster.leader();
+    const client = await cluster.connect(first);
+    await Promise.all(keys.map((key) => client.send("SET", key, key.padEnd(100))));
+    await client.close();
+    // A restart moves the rows into tables, and empties the block cache.
+    const followers = cluster.running.filter((node) => node !== first);
+    for (const node of followers) {
+      await cluster.caughtUp(node);
+      await cluster.stop(node);
+      await cluster.start(node);
+      await cluster.caughtUp(node);
+    }
+    const before = await Promise.all(followers.map((node) => blockCacheBytes(cluster, node)));
+    await begin(cluster, first);
+    const next = await cluster.leader(followers);
+    const loaded = (await blockCacheBytes(cluster, next)) - before[followers.indexOf(next)]!;
+    expect(loaded).toBeGreaterThan(50 * keys.length);
+  });
+});
+
 // Over several leaders, a transaction is evaluated more than once.
 test.each([
   [1, 50_000],

@@ -92,19 +92,20 @@ function resetTime({ node, life, note }: Strike): void {
 function handOver(strike: Strike): void {
   const { node, nodes, life, others, random, note, later } = strike;
   const to = random.pick(others);
+  const ledBy = (from: Target, id: number) => ledGroups(from).find((each) => each.id === id);
   const handBack = (id: number, from: Target): unknown =>
-    from.process?.life.post(0, () =>
-      ledGroups(from)
-        .find((each) => each.id === id)
-        ?.transferLeadership(node.nodeId),
-    );
-  life.post(0, () => {
-    const [group] = random.shuffle(ledGroups(node));
+    from.process?.life.post(0, () => ledBy(from, id)?.transferLeadership(node.nodeId));
+  const begin = (id: number): void => {
+    const group = ledBy(node, id);
     if (group?.transferLeadership(to) !== true) return;
     note(`hands group ${group.id} over to n${to}`);
     const hasAsked = (): boolean => group["leadership"]["handover"]?.stage === "asked";
     if (random.chance(0.25)) atMoment(strike, hasAsked, () => cutOneWay(strike, "in"));
     else if (random.chance(0.5)) later(random.between(100, 900), () => handBack(group.id, nodes[to - 1]!));
+  };
+  life.post(0, () => {
+    const id = random.shuffle(ledGroups(node))[0]?.id ?? 0;
+    node.process?.assembled.cluster?.view.preload(id, to, () => begin(id), 100);
   });
 }
 

@@ -177,6 +177,10 @@ export class GroupView implements ClusterView {
       });
   }
 
+  preload(_group: number, _to: number, done: () => void, _limitMs: number): void {
+    done();
+  }
+
   handOver(group: number, to: number): void {
     this.host.groups.find(({ id }) => id === group)?.transferLeadership(to);
   }

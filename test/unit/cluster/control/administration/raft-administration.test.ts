@@ -23,12 +23,15 @@ class AdministeredCluster extends HostCluster {
   /** Runs while the other groups remove a node. */
   whileLeaving = (): Promise<unknown> => Promise.resolve();
 
+  preload = (done: () => void): void => done();
+
   administration(id: number): GroupAdministration {
     const node = this.node(id);
     const changes = new LeaderChanges(node.scheduler);
     node.host.onLeaderChange = changes.changed;
     return new GroupAdministration({
       changes,
+      preload: (_group, _to, done) => this.preload(done),
       group: (group) => (group === GROUP ? node.group : undefined),
       scheduler: node.scheduler,
       logger,
@@ -309,6 +312,21 @@ describe("transfer of leadership", () => {
       refusal("FAILED_PRECONDITION", /^No other node can lead now\. Node 2 does not answer\.$/),
     );
     expect(await cluster.outcomeOf(node.transfer(GROUP, ANY))).toEqual({ value: 3 });
+  });
+
+  test("is refused if another node has taken over during the preload", async () => {
+    const cluster = new AdministeredCluster();
+    const leader = cluster.lead(1);
+    cluster.preload = (done) => {
+      leader.group.transferLeadership(2);
+      cluster.pass(500);
+      done();
+    };
+    const outcome = cluster.administration(1).transfer(GROUP, { ...ANY, target: { id: 3, address: "" } });
+    expect(await cluster.outcomeOf(outcome)).toEqual(
+      refusal("FAILED_PRECONDITION", /^Node 2 .* leads the shard/),
+    );
+    expect(leader.group.leader).toBe(2);
   });
 
   test("refuses a target that lags, if it is gated", async () => {

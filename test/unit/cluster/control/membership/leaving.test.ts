@@ -16,7 +16,8 @@ async function leave(cluster: HostCluster, id: number, parts: Partial<LeavingNod
   host.onLeaderChange = changes.changed;
   let isDone = false;
   const node = { groups: () => [group], servedRequests: () => 0, drain: () => Promise.resolve() };
-  void leaveCluster({ ...node, changes, scheduler, logger, clock, reports, ...parts }).then(() => {
+  const preload: LeavingNode["preload"] = (_group, _to, done) => done();
+  void leaveCluster({ ...node, preload, changes, scheduler, logger, clock, reports, ...parts }).then(() => {
     isDone = true;
   });
   for (let ticks = 0; ticks < 200 && !isDone; ticks++) {
@@ -96,6 +97,27 @@ test("a node that has rehearsed is passed over if it lags", async () => {
   const transfer = jest.spyOn(leader.group, "transferLeadership");
   await leave(cluster, 1, { reports });
   expect(transfer.mock.calls).toEqual([[3]]);
+});
+
+test.each([
+  ["takes over", 1, true],
+  ["is passed over if it has fallen behind meanwhile", 200, false],
+])("the node that has preloaded %s", async (_, entries, takesOver) => {
+  const cluster = new HostCluster();
+  const leader = cluster.lead(1);
+  const told: number[] = [];
+  const preload: LeavingNode["preload"] = (_group, to, done) => {
+    told.push(to);
+    // Without the preload, the node with the longer log would be chosen.
+    cluster.isolate(to);
+    for (let left = entries; left > 0; left--) leader.propose();
+    cluster.pass(TICK_MS);
+    done();
+  };
+  const transfer = jest.spyOn(leader.group, "transferLeadership");
+  await leave(cluster, 1, { preload });
+  expect(told).toHaveLength(1);
+  expect(transfer.mock.calls[0]).toEqual([takesOver ? told[0] : 5 - told[0]!]);
 });
 
 test("a leadership that comes while the clients leave is handed over, too", async () => {

@@ -83,6 +83,22 @@ test("a failover waits for a node that has the log, until it is aborted or its t
   expect(leader()).toBe(2);
 });
 
+test.each([
+  ["then hands over to that node", false],
+  ["can be aborted meanwhile", true],
+])("FAILOVER serves while the successor preloads, for half of its time, and %s", (_, aborts) => {
+  const preload = jest.spyOn(cluster.node(1).view, "preload").mockImplementation(() => undefined);
+  expect(client.call("FAILOVER", "TIMEOUT", 5000)).toBe("OK");
+  cluster.pass(HANDOVER_MS);
+  expect([leader(), stateOf(client), client.call("INCR", "n")]).toEqual([1, "waiting-for-sync", 1]);
+  const [, to, done, limitMs] = preload.mock.calls[0]!;
+  expect(limitMs).toBe(2500);
+  if (aborts) expect(client.call("FAILOVER", "ABORT")).toBe("OK");
+  done();
+  cluster.pass(HANDOVER_MS);
+  expect([leader(), stateOf(client)]).toEqual([aborts ? 1 : to, "no-failover"]);
+});
+
 test("a node that cannot take over leaves the leader in place, and no write is lost", () => {
   holdEntriesBack();
   client.send("SET", "a", 1);
