@@ -2,8 +2,9 @@
 import { slotOfString } from "../../../../../src/base/primitives/index";
 import type { Reply } from "../../../../../src/formats/resp/index";
 import { COPIED_A_TURN } from "../../../../../src/protocols/redis/commands/pace";
-import { ELECTION_MS } from "../../../raft/host/host-cluster";
+import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { RedisCluster, newGatheredCluster } from "../redis-cluster";
+import type { ClusterNode } from "../redis-cluster";
 
 const [A, B, C] = [0, 1, 2].map((at) => {
   for (let i = 0; ; i++) if (slotOfString(`k${i}`) % 3 === at) return `k${i}`;
@@ -60,6 +61,35 @@ test.each([
   const run = jest.spyOn(cluster.node(1).evaluators[1]![form], "run");
   expect(repliesBehindLostWrite(cluster, later)).toEqual([reply]);
   expect(run).toHaveBeenCalled();
+});
+
+test.each<[string, (node: ClusterNode) => boolean]>([
+  ["CONFIG SET timeout 77", ({ server }) => server.database.parameters.find("timeout")!.get() === "77"],
+  ["ACL SETUSER anna on", ({ server }) => server.access.users.get("anna") !== undefined],
+])("%s in a round whose leader is deposed holds on all nodes before its reply", (change, holds) => {
+  const cluster = newGatheredCluster();
+  const [client, other] = [cluster.connect(1), cluster.connect(1)];
+  // Without its rows in memory, the change would miss the round.
+  expect(client.call("CONFIG", "SET", "timeout", 76)).toBe("OK");
+  // The new leaders cannot end the round at first, although the old one sees that all parts are committed.
+  const silences = [2, 3]
+    .flatMap((node) => cluster.node(node).evaluators)
+    .map(({ leadership }) =>
+      jest.spyOn(leadership, "tellOfPart").mockImplementation((_, done) => done(undefined)),
+    );
+  cluster.hosts.arrives = ({ to }) => to !== 1;
+  other.sendAll(["MSET", A, 1, B, 1]);
+  client.sendAll(change.split(" "));
+  cluster.pass(4 * ELECTION_MS);
+  cluster.hosts.arrives = () => true;
+  const replies: Reply[] = [];
+  for (let ms = 0; replies.length === 0 && ms < 4 * ELECTION_MS; ms += TICK_MS) {
+    if (ms >= ELECTION_MS) for (const silence of silences) silence.mockRestore();
+    cluster.pass(TICK_MS);
+    replies.push(...client.taken());
+  }
+  expect([replies, other.taken()]).toEqual([["OK"], ["OK"]]);
+  expect([...cluster.nodes.values()].map(holds)).toEqual([true, true, true]);
 });
 
 test("a command that waits for earlier ones does not wait for the messages behind them", () => {
