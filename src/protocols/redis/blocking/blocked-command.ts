@@ -64,6 +64,10 @@ export class BlockedCommand implements KeyWaiter {
     return this.reason !== undefined;
   }
 
+  get hasWritten(): boolean {
+    return this.writes > 0;
+  }
+
   get hasTimedOut(): boolean {
     return this.reason === "timeout" && this.client.server.clock.monotonicMs() >= this.endMs;
   }

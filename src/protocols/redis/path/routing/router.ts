@@ -5,7 +5,7 @@
 //  again      └─────▶ overGroups ──▶ this node leads all: evaluation. Else transact ──▶ one node leads all: elsewhere. Else spanning/
 import { hasUsableReplica } from "../../../../database/kv/index";
 import type { Site } from "../../../../database/kv/index";
-import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
+import { ERR_NOT_PROPOSED, ERR_UNKNOWN_OUTCOME } from "../../dispatch-errors";
 import type { Command } from "../../table/context";
 import { readOnlyRefusal } from "../admission/read-only";
 import type { Client } from "../client";
@@ -200,7 +200,9 @@ export class Router implements Routes {
     const { client } = this;
     if (!client.caller.mayForward && !this.waitsAlone) return giveUp();
     const wait = client.retries.next(client.site, startedMs);
-    if (wait !== undefined) this.life.wait("leaderless", wait, () => this.again(command));
-    else if (!this.waits.outlastsElection(command)) giveUp();
+    if (wait !== undefined) return this.life.wait("leaderless", wait, () => this.again(command));
+    if (this.waits.outlastsElection(command)) return;
+    if (this.waits.blocked?.hasWritten === true) this.life.failed(command, ERR_UNKNOWN_OUTCOME);
+    else giveUp();
   }
 }

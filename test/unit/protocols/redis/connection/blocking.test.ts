@@ -1,6 +1,6 @@
 // Tests clients that wait for data: who is served, in which order, and how a wait ends without data. The same for clients
 // of nodes that do not lead, and through changes of leadership.
-import { ERR_NOT_PROPOSED } from "../../../../../src/protocols/redis/dispatch-errors";
+import { ERR_NOT_PROPOSED, ERR_UNKNOWN_OUTCOME } from "../../../../../src/protocols/redis/dispatch-errors";
 import { ELECTION_MS } from "../../../raft/host/host-cluster";
 import { RedisCluster } from "../redis-cluster";
 import { RedisNode } from "../redis-node";
@@ -358,7 +358,10 @@ describe("on a node that does not lead", () => {
     },
   );
 
-  test("a wait that has run again and made its consumer ends only when that is committed", () => {
+  test.each([
+    ["ends only when that is committed", 0],
+    ["has an unknown outcome if no leader comes", 30_000],
+  ])("a wait that has run again and made its consumer %s", (_, leaderlessMs) => {
     const cluster = new RedisCluster();
     cluster.lead(1);
     const [swapping, waiting] = [cluster.connect(1), cluster.connect(1)];
@@ -372,9 +375,11 @@ describe("on a node that does not lead", () => {
     swapping.send("SWAPDB", 0, 1);
     cluster.pass(100);
     expect(waiting.taken()).toEqual([]);
+    cluster.pass(leaderlessMs);
     cluster.hosts.heal();
     cluster.pass(4 * ELECTION_MS);
-    expect([...swapping.taken(), ...waiting.taken()]).toEqual(["OK", null]);
+    if (leaderlessMs > 0) expect(waiting.taken()).toEqual([ERR_UNKNOWN_OUTCOME]);
+    else expect([...swapping.taken(), ...waiting.taken()]).toEqual(["OK", null]);
     expect(waiting.call("XINFO", "CONSUMERS", "s", "g")).toHaveLength(1);
   });
 });
