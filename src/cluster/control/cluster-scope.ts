@@ -45,7 +45,12 @@ export interface ClusterScope extends Surroundings {
   readonly ask: Ask;
   readonly untilAnswered: UntilAnswered;
   /** Lets a node read the hottest rows of a group before it leads (membership/preloads.ts). */
-  readonly preload: (group: number, to: number, done: () => void, limitMs?: number) => void;
+  readonly preload: (
+    group: number,
+    to: number,
+    done: (hasAnswered: boolean) => void,
+    limitMs?: number,
+  ) => void;
   /** A call that may be for this node needs `here`, or it is encoded. */
   readonly calls: PeerCalls;
 }

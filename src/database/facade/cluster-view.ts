@@ -51,7 +51,7 @@ export interface ClusterView {
   readonly appliedIndex: number;
   readonly ledGroups: readonly LedGroup[];
   /** Lets another voter read the hottest rows of a group. Calls `done` within `limitMs`, possibly at once. */
-  preload(group: number, to: number, done: () => void, limitMs: number): void;
+  preload(group: number, to: number, done: (hasAnswered: boolean) => void, limitMs: number): void;
   /** Begins to hand the leadership of a group to another voter. Does nothing if this node does not lead it. */
   handOver(group: number, to: number): void;
 }

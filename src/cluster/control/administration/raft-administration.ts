@@ -180,8 +180,14 @@ export class GroupAdministration {
       const next = nextLeader(report, transfer, this.addressOf);
       if ("refusal" in next || next.value === report.id) return next;
       const to = next.value;
-      await new Promise<void>((resolve) => this.options.preload(id, to, resolve));
+      await new Promise((resolve) => this.options.preload(id, to, resolve));
       if (group.leader !== report.id) return notLeading(group.report(), this.addressOf);
+      const again = nextLeader(
+        group.report(),
+        { ...transfer, target: { id: to, address: "" } },
+        this.addressOf,
+      );
+      if ("refusal" in again) return again;
       if (!group.transferLeadership(to)) {
         return refused(
           "ABORTED",

@@ -77,12 +77,12 @@ async function handOver(group: RaftGroup, node: LeavingNode): Promise<boolean> {
   return true;
 }
 
-/** Resolves with the voter that was told the hottest rows. */
+/** Resolves with the voter that has read the hottest rows. */
 async function preloadSuccessor(group: RaftGroup, node: LeavingNode): Promise<number | undefined> {
   const next = successor(group.report(), node);
   if ("refusal" in next) return undefined;
-  await new Promise<void>((resolve) => node.preload(group.id, next.value, resolve));
-  return next.value;
+  const hasAnswered = await new Promise<boolean>((resolve) => node.preload(group.id, next.value, resolve));
+  return hasAnswered ? next.value : undefined;
 }
 
 /** By the voter's latest report. Infinity if it stops, too. */

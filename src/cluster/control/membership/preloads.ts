@@ -23,6 +23,8 @@ export const PRELOAD_SERVICE: PeerService<Page, null> = {
 };
 
 const LONGEST_MS = 1000;
+/** With less time, a healthy successor might look silent. */
+const LEAST_TIMEOUT_MS = 50;
 const MAX_PAGES = 200;
 const PAGE_ROWS = 128;
 /** The CPU time of a page on both nodes. A clock would also count the wait for the disk. */
@@ -31,27 +33,39 @@ const PAGE_WORK_MS = 1;
 const JOB_ROWS = 32;
 
 export class Preloads {
+  /** This node refuses pages. If the whole cluster stops, its leader must not wait, or it would lose its majority before its clients. */
+  isStopping = false;
+
   constructor(
     private readonly scope: Needs<
       "replicas" | "calls" | "level" | "pacer" | "clock" | "scheduler" | "storage"
     >,
   ) {}
 
-  /** The group goes on serving. Calls `done` once, possibly at once, and at the latest after a second or `limitMs`. */
-  readonly preload = (group: number, to: number, done: () => void, limitMs = LONGEST_MS): void => {
+  /**
+   * The group goes on serving. Calls `done` once, possibly at once, and at the latest after a second or `limitMs`. It gets false if the
+   * successor has refused a page or has not answered.
+   */
+  readonly preload = (
+    group: number,
+    to: number,
+    done: (hasAnswered: boolean) => void,
+    limitMs = LONGEST_MS,
+  ): void => {
     const { replicas, calls, level, pacer, clock, scheduler } = this.scope;
     const evaluator = replicas.find((replica) => replica.group === group)?.evaluator;
-    if (evaluator === undefined || level.current < Level.preloads) return done();
+    if (evaluator === undefined || level.current < Level.preloads) return done(true);
     const endMs = clock.monotonicMs() + Math.min(limitMs, LONGEST_MS);
     const leftMs = (): number => Math.floor(endMs - clock.monotonicMs());
     const pages = evaluator.hotKeys(PAGE_ROWS);
     const send = (sentPages: number): void => {
       const timeoutMs = leftMs();
       const keys = evaluator.available && sentPages < MAX_PAGES ? pages.next().value : undefined;
-      if (keys === undefined || timeoutMs <= 0) return done();
+      if (keys === undefined || timeoutMs < LEAST_TIMEOUT_MS) return done(true);
       calls.send(to, { service: PRELOAD_SERVICE, input: { group, keys }, timeoutMs }, (answer) => {
+        if (typeof answer === "string") return done(false);
         const restMs = Math.ceil(pacer.restMs(PAGE_WORK_MS));
-        if (typeof answer === "string" || restMs >= leftMs()) done();
+        if (leftMs() - restMs < LEAST_TIMEOUT_MS) done(true);
         else scheduler.after(restMs, () => send(sentPages + 1));
       });
     };
@@ -60,7 +74,8 @@ export class Preloads {
 
   readonly serve: CallHandler<Page, null> = ({ group, keys }, answer) => {
     const { replicas, storage } = this.scope;
-    if (replicas.find((replica) => replica.group === group)?.raft.failed !== false) return answer(undefined);
+    const raft = replicas.find((replica) => replica.group === group)?.raft;
+    if (this.isStopping || raft?.failed !== false) return answer(undefined);
     if (keys.length === 0) return answer(null);
     reached("a successor preloads hot rows");
     let openJobs = Math.ceil(keys.length / JOB_ROWS);

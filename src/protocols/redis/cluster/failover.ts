@@ -19,7 +19,7 @@ import type { Topology } from "./topology";
 export type FailoverState = "no-failover" | "waiting-for-sync" | "failover-in-progress";
 
 export interface FailoverRequest {
-  /** The next leader; undefined for the voter with the longest log. */
+  /** The next leader; undefined lets this node choose. */
   readonly to: number | undefined;
   /** undefined: there is no limit. */
   readonly timeoutMs: number | undefined;
@@ -31,7 +31,7 @@ interface Run {
   readonly to: number | undefined;
   readonly endMs: number;
   isForced: boolean;
-  /** By group, the voter that was told the hottest rows. */
+  /** By group, the voter that has read the hottest rows. It gets the first attempt, and the longest log the others. */
   readonly preloaded: Map<number, number>;
 }
 
@@ -88,9 +88,12 @@ export class Failover {
     for (const led of view.ledGroups) {
       const [next] = this.successors(led, run, false);
       if (next === undefined) continue;
-      run.preloaded.set(led.group, next);
       waiting++;
-      view.preload(led.group, next, oneEnded, limitMs);
+      const preloaded = (hasAnswered: boolean): void => {
+        if (hasAnswered) run.preloaded.set(led.group, next);
+        oneEnded();
+      };
+      view.preload(led.group, next, preloaded, limitMs);
     }
     oneEnded();
   }
@@ -112,6 +115,7 @@ export class Failover {
       if (led === undefined || evaluator?.available !== true) continue;
       // A voter with a slow disk or a wrong clock is refused, and so are all after the first that is accepted.
       for (const next of this.successors(led, run, isLastAttempt)) topology.view.handOver(group, next);
+      run.preloaded.delete(group);
     }
     const leftMs = Math.max(0, Math.ceil(run.endMs - clock.monotonicMs()));
     const limitMs = this.leads || isLate ? SYNC_POLL_MS : Math.min(leftMs, LONGEST_PAUSE_MS);

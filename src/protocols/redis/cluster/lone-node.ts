@@ -54,8 +54,8 @@ export class LoneNode implements ClusterView {
     return [{ group: 1, lastIndex, commitIndex, syncedIndexes: new Map() }];
   }
 
-  preload(_group: number, _to: number, done: () => void): void {
-    done();
+  preload(_group: number, _to: number, done: (hasAnswered: boolean) => void): void {
+    done(false);
   }
 
   /** There is no other node. */

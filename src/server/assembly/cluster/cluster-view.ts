@@ -68,7 +68,7 @@ export class ServerClusterView implements ClusterView {
     });
   }
 
-  preload(group: number, to: number, done: () => void, limitMs: number): void {
+  preload(group: number, to: number, done: (hasAnswered: boolean) => void, limitMs: number): void {
     this.options.preload(group, to, done, limitMs);
   }
 

@@ -399,6 +399,7 @@ export class Cluster {
     this.standing.noteAcceptance();
     this.balancing.stop();
     this.reporter.announceStop();
+    this.preloads.isStopping = true;
     await leave({
       groups: () => replicas.map(({ raft }) => raft),
       servedRequests: () => this.network.servedRequests,

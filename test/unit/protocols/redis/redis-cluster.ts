@@ -177,8 +177,8 @@ export class GroupView implements ClusterView {
       });
   }
 
-  preload(_group: number, _to: number, done: () => void, _limitMs: number): void {
-    done();
+  preload(_group: number, _to: number, done: (hasAnswered: boolean) => void, _limitMs: number): void {
+    done(true);
   }
 
   handOver(group: number, to: number): void {

@@ -23,7 +23,7 @@ class AdministeredCluster extends HostCluster {
   /** Runs while the other groups remove a node. */
   whileLeaving = (): Promise<unknown> => Promise.resolve();
 
-  preload = (done: () => void): void => done();
+  preload = (done: (hasAnswered: boolean) => void): void => done(true);
 
   administration(id: number): GroupAdministration {
     const node = this.node(id);
@@ -320,13 +320,28 @@ describe("transfer of leadership", () => {
     cluster.preload = (done) => {
       leader.group.transferLeadership(2);
       cluster.pass(500);
-      done();
+      done(true);
     };
     const outcome = cluster.administration(1).transfer(GROUP, { ...ANY, target: { id: 3, address: "" } });
     expect(await cluster.outcomeOf(outcome)).toEqual(
       refusal("FAILED_PRECONDITION", /^Node 2 .* leads the shard/),
     );
     expect(leader.group.leader).toBe(2);
+  });
+
+  test("refuses a target that has fallen behind during the preload, if it is gated", async () => {
+    const cluster = new AdministeredCluster();
+    const leader = cluster.lead(1);
+    cluster.preload = (done) => {
+      cluster.cut(1, 2);
+      for (let entries = 0; entries < 5; entries++) leader.propose();
+      cluster.settle();
+      done(false);
+    };
+    const transfer = { ...ANY, target: { id: 2, address: "" }, maxLag: 4 };
+    expect(await cluster.outcomeOf(cluster.administration(1).transfer(GROUP, transfer))).toEqual(
+      refusal("FAILED_PRECONDITION", /^Node 2 lacks 5 entries of the log\.$/),
+    );
   });
 
   test("refuses a target that lags, if it is gated", async () => {

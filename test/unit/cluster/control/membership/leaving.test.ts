@@ -16,7 +16,7 @@ async function leave(cluster: HostCluster, id: number, parts: Partial<LeavingNod
   host.onLeaderChange = changes.changed;
   let isDone = false;
   const node = { groups: () => [group], servedRequests: () => 0, drain: () => Promise.resolve() };
-  const preload: LeavingNode["preload"] = (_group, _to, done) => done();
+  const preload: LeavingNode["preload"] = (_group, _to, done) => done(true);
   void leaveCluster({ ...node, preload, changes, scheduler, logger, clock, reports, ...parts }).then(() => {
     isDone = true;
   });
@@ -100,9 +100,10 @@ test("a node that has rehearsed is passed over if it lags", async () => {
 });
 
 test.each([
-  ["takes over", 1, true],
-  ["is passed over if it has fallen behind meanwhile", 200, false],
-])("the node that has preloaded %s", async (_, entries, takesOver) => {
+  ["takes over", 1, true, true],
+  ["is passed over if it has fallen behind meanwhile", 200, true, false],
+  ["is passed over if it has not answered", 1, false, false],
+])("the node that has preloaded %s", async (_, entries, hasAnswered, takesOver) => {
   const cluster = new HostCluster();
   const leader = cluster.lead(1);
   const told: number[] = [];
@@ -112,7 +113,7 @@ test.each([
     cluster.isolate(to);
     for (let left = entries; left > 0; left--) leader.propose();
     cluster.pass(TICK_MS);
-    done();
+    done(hasAnswered);
   };
   const transfer = jest.spyOn(leader.group, "transferLeadership");
   await leave(cluster, 1, { preload });

@@ -16,8 +16,8 @@ class Leader {
   restMs = 0;
   pages = 0;
 
-  /** Returns the time of each call of `done`. */
-  preload(limitMs?: number): number[] {
+  /** Returns the time and the argument of each call of `done`. */
+  preload(limitMs?: number): [number, boolean][] {
     const { time, level } = this;
     const evaluator = {
       available: this.leads,
@@ -36,25 +36,37 @@ class Leader {
     const pacer = { restMs: () => this.restMs };
     const scope = { replicas: [{ group: 1, evaluator }], calls, level, pacer, clock: time, scheduler: time };
     const startMs = time.monotonicMs();
-    const endsMs: number[] = [];
+    const ends: [number, boolean][] = [];
     const preloads = new Preloads(scope as unknown as Needs<keyof typeof scope | "storage">);
-    preloads.preload(1, 2, () => endsMs.push(time.monotonicMs() - startMs), limitMs);
+    preloads.preload(1, 2, (hasAnswered) => ends.push([time.monotonicMs() - startMs, hasAnswered]), limitMs);
     time.pass(5000);
-    return endsMs;
+    return ends;
   }
 }
 
-test.each<[string, Partial<Leader>, number | undefined, number, number]>([
-  ["after 200 pages", {}, undefined, 200, 200],
-  ["within a second, if clients make it rest", { restMs: 99 }, Infinity, 10, 901],
-  ["at the caller's limit", { restMs: 99 }, 250, 3, 201],
-  ["after a second, if the successor is silent", { answer: undefined }, undefined, 1, 1000],
-  ["at a refusal", { answer: { kind: "notSent" } }, undefined, 1, 1],
-  ["at once, if this node does not lead", { leads: false }, undefined, 0, 0],
-  ["at once, at level 9", { level: { current: 9 } }, undefined, 0, 0],
-])("a preload ends %s", (_, state, limitMs, pages, endMs) => {
+test.each<[string, Partial<Leader>, number | undefined, number, number, boolean]>([
+  ["after 200 pages", {}, undefined, 200, 200, true],
+  ["within a second, if clients make it rest", { restMs: 99 }, Infinity, 10, 901, true],
+  ["at the caller's limit", { restMs: 99 }, 290, 3, 201, true],
+  ["before a page that would have too little time", { restMs: 99 }, 230, 2, 101, true],
+  ["after a second, if the successor is silent", { answer: undefined }, undefined, 1, 1000, false],
+  ["at a refusal", { answer: { kind: "notSent" } }, undefined, 1, 1, false],
+  ["at once, if this node does not lead", { leads: false }, undefined, 0, 0, true],
+  ["at once, at level 9", { level: { current: 9 } }, undefined, 0, 0, true],
+])("a preload ends %s", (_, state, limitMs, pages, endMs, hasAnswered) => {
   const leader = Object.assign(new Leader(), state);
-  expect([leader.preload(limitMs), leader.pages]).toEqual([[endMs], pages]);
+  expect([leader.preload(limitMs), leader.pages]).toEqual([[[endMs, hasAnswered]], pages]);
+});
+
+test("a node that stops refuses pages, so that a leader which stops with it does not wait", () => {
+  const scope = { replicas: [{ group: 1, raft: { failed: false } }] };
+  const preloads = new Preloads(scope as unknown as ConstructorParameters<typeof Preloads>[0]);
+  const answer = jest.fn();
+  const serve = preloads.serve as (page: unknown, answer: unknown) => void;
+  serve({ group: 1, keys: [] }, answer);
+  preloads.isStopping = true;
+  serve({ group: 1, keys: [] }, answer);
+  expect(answer.mock.calls).toEqual([[null], [undefined]]);
 });
 
 test("a page has this format, and one of a later format names no shard", () => {

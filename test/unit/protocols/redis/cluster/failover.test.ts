@@ -94,9 +94,28 @@ test.each([
   const [, to, done, limitMs] = preload.mock.calls[0]!;
   expect(limitMs).toBe(2500);
   if (aborts) expect(client.call("FAILOVER", "ABORT")).toBe("OK");
-  done();
+  done(true);
   cluster.pass(HANDOVER_MS);
   expect([leader(), stateOf(client)]).toEqual([aborts ? 1 : to, "no-failover"]);
+});
+
+test.each([
+  ["at once, if it has not answered", false, 0],
+  ["after one attempt", true, 1],
+])("FAILOVER passes over a silent node that has preloaded %s", (_, hasAnswered, vainAttempts) => {
+  const { view } = cluster.node(1);
+  const preload = jest.spyOn(view, "preload").mockImplementation(() => undefined);
+  const handOver = jest.spyOn(view, "handOver");
+  expect(client.call("FAILOVER")).toBe("OK");
+  cluster.pass(HANDOVER_MS);
+  const [, silent, done] = preload.mock.calls[0]!;
+  cluster.hosts.arrives = ({ to }) => to !== silent;
+  expect(client.call("INCR", "n")).toBe(1);
+  done(hasAnswered);
+  cluster.pass(5 * HANDOVER_MS);
+  // Each attempt names both voters, and the first one is accepted.
+  const asked = handOver.mock.calls.filter((_call, at) => at % 2 === 0).map(([, to]) => to);
+  expect([leader(), asked.indexOf(5 - silent)]).toEqual([5 - silent, vainAttempts]);
 });
 
 test("a node that cannot take over leaves the leader in place, and no write is lost", () => {
