@@ -260,6 +260,8 @@ export class TransactionAttempt {
     if (this.hasEnded) return;
     if (this.isPrepared) return this.end({ kind: "committed" });
     if (this.hasLostWatchedKey()) return;
+    // A command that would wait logs the time, too, and then runs again.
+    if (this.rows.hidesExpired) return this.prepare(this.rows.clock, new Map());
     if (this.command?.mustWait === true) {
       // The command has registered itself with its evaluator.
       [this.awaited] = this.evaluation?.evaluator.keyWaits.waiters ?? [];
@@ -268,7 +270,7 @@ export class TransactionAttempt {
       return this.watching.size > 1 ? this.check(wait) : wait();
     }
     // Only a prepare makes group 1 check that no group is missing. Keys may have moved to a new one.
-    if (this.rows.hidesExpired || this.hasAllKeys) return this.prepare(this.rows.clock, new Map());
+    if (this.hasAllKeys) return this.prepare(this.rows.clock, new Map());
     this.afterCommits(() => this.confirm());
   }
 
