@@ -27,6 +27,8 @@ export class NodeTime implements Clock {
   private phase: "unknown" | "estimated" | "confirmed" = "unknown";
   private anchorMs: number;
   private followedMs: number;
+  /** After a small step back, the time stands still here. Otherwise a later write to another group could get an earlier timestamp. */
+  private leastMs = 0;
   /** A large step that the node has not taken yet. */
   private pending: { readonly anchorMs: number; readonly sinceMs: number } | undefined;
 
@@ -44,7 +46,7 @@ export class NodeTime implements Clock {
   }
 
   wallMs(): number {
-    return Math.floor(this.anchorMs + this.machine.monotonicMs());
+    return Math.max(this.leastMs, Math.floor(this.anchorMs + this.machine.monotonicMs()));
   }
 
   monotonicMs(): number {
@@ -85,7 +87,7 @@ export class NodeTime implements Clock {
     const offsetMs = this.offsetOf(this.readMachine());
     this.followedMs = this.machine.monotonicMs();
     if (Math.abs(offsetMs) > MAX_DRIFT_MS) return false;
-    this.anchorMs += offsetMs;
+    this.slew(offsetMs);
     return true;
   }
 
@@ -99,7 +101,7 @@ export class NodeTime implements Clock {
     const offsetMs = this.offsetOf(reading);
     this.followedMs = nowMs;
     if (Math.abs(offsetMs) <= MAX_OFFSET_MS) {
-      this.anchorMs += Math.min(Math.max(offsetMs, -slewMs), slewMs);
+      this.slew(Math.min(Math.max(offsetMs, -slewMs), slewMs));
       this.pending = undefined;
       return 0;
     }
@@ -110,7 +112,13 @@ export class NodeTime implements Clock {
     if (nowMs - sinceMs < stepAfterMs) return 0;
     reached("a node steps to a far time");
     this.anchorMs = anchorMs;
+    this.leastMs = 0;
     this.pending = undefined;
     return offsetMs;
+  }
+
+  private slew(byMs: number): void {
+    this.leastMs = this.wallMs();
+    this.anchorMs += byMs;
   }
 }

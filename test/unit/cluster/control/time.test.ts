@@ -61,6 +61,27 @@ test("small steps are followed at a tenth of the time's speed, so many of them c
   expect(pass(0)).toBeLessThan(500);
 });
 
+test.each<[string, (time: NodeTime) => unknown]>([
+  ["at a tick", (time) => time.follow(time.readMachine(), Infinity)],
+  ["on an idle node", (time) => time.followDrift()],
+])(
+  "a small step back %s lets the time stand still, so that writes to two shards keep their order",
+  (_, follow) => {
+    const machine = { nowMs: 0, errorMs: 0 };
+    const time = new NodeTime({
+      wallMs: () => START_MS + machine.nowMs + machine.errorMs,
+      monotonicMs: () => machine.nowMs,
+    });
+    Object.assign(machine, { nowMs: 50, errorMs: -4 });
+    follow(time);
+    const times = [50, 52, 56].map((nowMs) => {
+      machine.nowMs = nowMs;
+      return time.wallMs() - START_MS;
+    });
+    expect(times).toEqual([50, 50, 52]);
+  },
+);
+
 test("a new era takes back a time that is far ahead, keeps one that is right, and never lowers a timestamp", () => {
   const clock = { wallMs: () => START_MS, monotonicMs: () => 0 };
   for (const [leadMs, keptMs] of [
