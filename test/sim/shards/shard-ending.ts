@@ -140,6 +140,7 @@ export class ShardEnding {
     const { world } = this;
     world.note("calm");
     world.faults.calm();
+    world.network.sparesSnapshots = true;
     for (const part of world.parts) part.calm?.();
     for (const node of world.nodes) {
       node.clock.offsetMs = world.isSharded ? AHEAD_OF_ALL_CLOCKS_MS : 0;

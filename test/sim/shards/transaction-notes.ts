@@ -102,10 +102,11 @@ export class TransactionNotes {
       before(recovery, "commit", (transaction) => {
         const { attempt } = transaction.record;
         const isEarly = transaction.preparedIn > evaluator.releasedSequence;
-        // A deposed leader may decide after its successor has aborted.
-        if (isEarly && this.abortedAttempts.has(nameOf(attempt))) return;
-        this.decide(attempt);
+        // A deposed leader may decide after its successor has committed or aborted.
         const operation = this.operations.get(nameOf(attempt));
+        const isDecided = operation?.order?.group === SEVERAL_GROUPS && operation.order.sequence > 0;
+        if (isDecided || (isEarly && this.abortedAttempts.has(nameOf(attempt)))) return;
+        this.decide(attempt);
         if (!isEarly || operation?.order === undefined) return;
         // The home's record is not committed. The attempt has the place and the fate of that batch, which only a later leader may learn.
         const batch = {
@@ -248,10 +249,10 @@ export class TransactionNotes {
   }
 
   private decide(attempt: Attempt): void {
-    const order = this.operations.get(nameOf(attempt))?.order;
-    if (order === undefined || order.sequence > 0) return;
+    const operation = this.operations.get(nameOf(attempt));
+    if (operation?.order === undefined || operation.order.sequence > 0) return;
     this.decided++;
-    this.operations.get(nameOf(attempt))!.order = { ...order, sequence: this.order.next() };
+    operation.order = { ...operation.order, sequence: this.order.next() };
   }
 
   /** The same command. Its evaluation by a transaction is noted. */
@@ -294,8 +295,7 @@ export class TransactionNotes {
 
   /** `sequence` is 0 until the transaction is decided. */
   private newOrder(sequence: number): Order {
-    const group = SEVERAL_GROUPS;
-    const count = this.order.next();
+    const [group, count] = [SEVERAL_GROUPS, this.order.next()];
     return { group, epoch: 0, sequence, committed: false, count, wrote: false, survived: false };
   }
 }
