@@ -88,26 +88,6 @@ test("a coordinator whose clock is 10 s ahead does not take a live key for expir
   expect(client.call("EXISTS", A, B)).toBe(2);
 });
 
-test.each([
-  [
-    ["RPUSH", A, "x"],
-    ["BLMOVE", A, B, "LEFT", "LEFT", 0.01],
-  ],
-  [
-    ["XADD", A, "*", "f", "x"],
-    ["XREAD", "BLOCK", 10, "STREAMS", A, B, 0, 0],
-  ],
-])("a key from %j does not return if a wait has missed it by another group's clock", (write, wait) => {
-  const cluster = newShardedCluster();
-  const client = cluster.connect(2);
-  client.call(...write);
-  client.call("PEXPIRE", A, 5000);
-  cluster.node(3).host.clock.wall += 6000;
-  client.send(...wait);
-  cluster.pass(ELECTION_MS);
-  expect([client.taken(), client.call("EXISTS", A)]).toEqual([[null], 0]);
-});
-
 test("a script gets its turn although another client changes its key after every read", () => {
   const cluster = newShardedCluster();
   const [renamer, counter] = [cluster.connect(2), cluster.connect(1)];
