@@ -67,12 +67,8 @@ export class EvaluationNotes {
       this.takeBack = undefined;
       return sequence;
     };
-    const [finish, finishOf] = [
-      evaluator.finish.bind(evaluator),
-      evaluator.endings.finish.bind(evaluator.endings),
-    ];
-    evaluator.endings.finish = (session) => finished(finishOf(session));
-    evaluator.finish = () => (evaluator["span"] === undefined ? finish() : finished(finish()));
+    around(evaluator.endings, "finish", (finish, session) => finished(finish(session)));
+    around(evaluator, "finish", (finish) => (evaluator["span"] ? finished(finish()) : finish()));
     const { locks, longReads, longWrites, views } = evaluator;
     const endSequences = new WeakMap<KeyLock, number>();
     around(locks, "end", (end, lock, sequence = 0) => {
@@ -185,10 +181,13 @@ export class EvaluationNotes {
     const { awaited, isClosed, caller } = context.connection as ClientLoop;
     // A stand-in that was closed takes its long write back.
     if (isLong && isClosed && caller.receipts?.hasTicket === true) return;
-    this.evaluated(context, !isLong && this.committedView);
+    const operation = this.process.operationOf(context.connection as ClientLoop);
+    // A paused leader may evaluate a forwarded write after its successor has.
+    const { wrote = false, group, epoch = 0 } = operation.order ?? {};
+    if (wrote && group === this.numbers.group && epoch > this.process.epoch) return;
+    this.evaluated(context, operation, !isLong && this.committedView);
     // Reads and waits may delete expired keys, however often they run.
     if (!context.session.hasWritten || awaited !== undefined || spec.flags.includes("readonly")) return;
-    const operation = this.process.operationOf(context.connection as ClientLoop);
     if (context.session.fits) operation.writes = [...(operation.writes ?? []), operation.order!];
   }
 
@@ -222,7 +221,7 @@ export class EvaluationNotes {
    * Notes the position of an evaluation in the order of batches. A write belongs to the open batch. A read comes after
    * the last batch that it depends on.
    */
-  private evaluated(context: CommandContext, inCommittedView: boolean): void {
+  private evaluated(context: CommandContext, operation: Operation, inCommittedView: boolean): void {
     const { session, connection } = context;
     const { open, committedSequence } = this.evaluator.overlay;
     const groups = this.evaluator["span"]?.groups ?? [];
@@ -237,7 +236,6 @@ export class EvaluationNotes {
       order = this.order(before.sequence, before.committed || before.sequence !== open.sequence);
     }
     this.lastOrders.set(connection.id, order);
-    const operation = this.process.operationOf(connection as ClientLoop);
     // A forwarded read may run again after its client has the reply.
     if (operation.reply !== undefined && !session.hasWritten) return;
     operation.nowMs = session.nowMs;

@@ -42,11 +42,8 @@ export class Proposals {
 
   /** Without a proposal, the batch was refused, together with all its fragments. */
   note(epoch: number, sequence: number, proposal: Proposal | undefined): void {
-    let batches = this.places.get(epoch);
-    if (batches === undefined) {
-      batches = new Map<number, Proposal>();
-      this.places.set(epoch, batches);
-    }
+    const batches = this.places.get(epoch) ?? new Map<number, Proposal>();
+    this.places.set(epoch, batches);
     if (proposal === undefined) batches.delete(sequence);
     else batches.set(sequence, proposal);
   }

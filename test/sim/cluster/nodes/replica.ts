@@ -26,6 +26,7 @@ export class Replica implements NotedProcess {
   readonly sweeper: Sweeper;
   readonly notes: EvaluationNotes;
   readonly records: GroupRecords;
+  private sequenceAtElection = 0;
 
   constructor(
     readonly process: ClusterProcess,
@@ -45,7 +46,10 @@ export class Replica implements NotedProcess {
     this.noteCommits();
     this.records.proposals.watch(evaluator, () => this.epoch);
     noteLosses(evaluator, () => run.lost(this));
-    noteLeading(evaluator, (term) => run.leading(this, term));
+    noteLeading(evaluator, (term) => {
+      this.sequenceAtElection = evaluator.overlay.committedSequence;
+      run.leading(this, term);
+    });
     noteSweeps(sweeper, evaluator, (database, userKey) => {
       this.expiredAhead(database, userKey, evaluator.session.nowMs, this.notes.openOrder);
     });
@@ -75,7 +79,7 @@ export class Replica implements NotedProcess {
   }
 
   get appliedSequence(): number {
-    return this.records.proposals.lastWithin(this.epoch, this.appliedIndex);
+    return this.records.proposals.lastWithin(this.epoch, this.appliedIndex) || this.sequenceAtElection;
   }
 
   operationOf(connection: ClientLoop): Operation {
