@@ -2,11 +2,13 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ReplyError } from "../../../src/formats/resp/index";
+import { eventually } from "../cluster/deadlines";
 import { BasaltProcess, temporaryDirectory } from "./basalt-process";
 import { freePorts } from "./free-ports";
 import { RedisClient } from "./redis-client";
 
 export const IDS = [1, 2, 3] as const;
+const SPREAD_MS = 60_000;
 
 export class ShardedNodes {
   private readonly nodes = new Map<number, BasaltProcess>();
@@ -16,11 +18,18 @@ export class ShardedNodes {
     private readonly members: string,
   ) {}
 
+  /** Waits until the leaders are spread, because their moves would abort watched transactions. */
   static async start(name: string): Promise<ShardedNodes> {
     const ports = await freePorts(IDS.length);
     const members = IDS.map((id, at) => `${id}=127.0.0.1:${ports[at]}`).join(",");
     const started = new ShardedNodes(temporaryDirectory(name), members);
     await Promise.all(IDS.map((id) => started.start(id)));
+    const client = await started.clientOf(1);
+    await eventually(SPREAD_MS, "the leaders are not spread", async () => {
+      const withSlots = String(await client.send("CLUSTER", "NODES")).match(/connected \d/g);
+      return withSlots?.length === IDS.length ? true : undefined;
+    });
+    await client.close();
     return started;
   }
 
