@@ -31,7 +31,7 @@ interface Run {
   readonly to: number | undefined;
   readonly endMs: number;
   isForced: boolean;
-  /** By group, the voter that has read the hottest rows. It gets the first attempt, and the longest log the others. */
+  /** By group, the voter that has read the hottest rows. Only the first attempt prefers it. */
   readonly preloaded: Map<number, number>;
 }
 
