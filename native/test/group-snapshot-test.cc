@@ -158,8 +158,8 @@ SnapshotDescription PrepareReceiver(const std::string& directory) {
  * in the second round before the second one, and so on, until the change completes. `check` sees each directory
  * afterwards.
  */
-void CutPowerAtEachOperation(const std::string& directory, const Change& change,
-                             const std::function<void(SampleEngine*)>& check) {
+void InterruptAtEachOperation(const std::string& directory, const Change& change,
+                              const std::function<void(const std::string&)>& check) {
   for (uint64_t operation = 1;; operation++) {
     TemporaryDirectory place;
     const std::string copy = place.path() + "/copy";
@@ -174,12 +174,29 @@ void CutPowerAtEachOperation(const std::string& directory, const Change& change,
       _exit(0);
     });
     CHECK(status == kPowerLost || status == 0);
+    check(copy);
+    if (status == 0) return;
+  }
+}
+
+void CutPowerAtEachOperation(const std::string& directory, const Change& change,
+                             const std::function<void(SampleEngine*)>& check) {
+  InterruptAtEachOperation(directory, change, [&](const std::string& copy) {
     CHECK(RunInChild([&] {
             SampleEngine engine(SmallOptions(copy));
             check(&engine);
           }) == 0);
-    if (status == 0) return;
-  }
+  });
+}
+
+Change RestoreOf(const SnapshotDescription& description) {
+  return [description](Engine* engine, const std::function<void()>& begin_cutting) {
+    std::vector<uint64_t> lengths;
+    CHECK(engine->received_snapshots().Begin(description, &lengths).ok());
+    CHECK(Verify(engine, description.id) == 0);
+    begin_cutting();
+    CHECK(Restore(engine, description));
+  };
 }
 
 struct Outcomes {
@@ -222,14 +239,7 @@ TEST(APowerLossDuringARestoreLeavesTheOldGroupOrTheNewOne) {
   TemporaryDirectory directory;
   const SnapshotDescription description = PrepareReceiver(directory.path());
   Outcomes* outcomes = SharedOutcomes();
-  const auto restore = [&](Engine* engine, const std::function<void()>& begin_cutting) {
-    std::vector<uint64_t> lengths;
-    CHECK(engine->received_snapshots().Begin(description, &lengths).ok());
-    CHECK(Verify(engine, description.id) == 0);
-    begin_cutting();
-    CHECK(Restore(engine, description));
-  };
-  CutPowerAtEachOperation(directory.path(), restore, [&](SampleEngine* engine) {
+  CutPowerAtEachOperation(directory.path(), RestoreOf(description), [&](SampleEngine* engine) {
     (IsRestored(engine) ? outcomes->new_groups : outcomes->old_groups)++;
     CHECK(engine->Write({Put("\x10" "after", "x")}) && engine->Read("\x10" "after") == "x");
   });
@@ -295,6 +305,28 @@ TEST(APowerLossDuringARemovalLeavesTheWholeGroupOrNothing) {
     CHECK(engine->next_index() == 1 && engine->Write({Put("\x10" "both", "begun anew")}));
   });
   CHECK(outcomes->old_groups > 0 && outcomes->new_groups > 3);
+}
+
+// A node lets the others repair it only if the code says that its files are damaged.
+TEST(DamageThatMeetsAnInterruptedChangeIsNamedAsDamage) {
+  TemporaryDirectory directory;
+  const SnapshotDescription description = PrepareReceiver(directory.path());
+  constexpr int kChangeHasMetDamage = 3;
+  int changes = 0;
+  InterruptAtEachOperation(directory.path(), RestoreOf(description), [&](const std::string& copy) {
+    const std::string damage = "for table in '" + copy + "'/data/*.sst; do "
+                               "printf damaged | dd of=\"$table\" bs=1 seek=4 conv=notrunc status=none; done";
+    CHECK(std::system(damage.c_str()) == 0);
+    const int status = RunInChild([&] {
+      std::unique_ptr<Engine> engine;
+      const Outcome outcome = Engine::Open(SmallOptions(copy), &engine);
+      CHECK(outcome.ok() || outcome.code() == "STORAGE_CORRUPT");
+      _exit(outcome.message().starts_with("An interrupted change") ? kChangeHasMetDamage : 0);
+    });
+    CHECK(status == 0 || status == kChangeHasMetDamage);
+    changes += status == kChangeHasMetDamage;
+  });
+  CHECK(changes > 0);
 }
 
 TEST(AnExportShowsTheMomentAtWhichItBegan) {

@@ -199,7 +199,7 @@ bool ApplyThread::Write(uint32_t group, GroupApplier* applier) {
   }
   const Status status = Insert(*instances_, &batch_);
   if (!status.ok()) {
-    events_->Fail(Outcome("STORAGE_FAILED", "A write of applied data failed (" + status.ToString() +
+    events_->Fail(Outcome(FailureCode(status), "A write of applied data failed (" + status.ToString() +
                                                 "); no later entry was applied, and the node must stop."));
     return false;
   }

@@ -211,7 +211,7 @@ void Engine::TryFlush() {
   if (status.IsTryAgain()) return;
   flush_is_wanted_ = false;
   if (status.ok()) return TellPersisted();
-  events_.Fail(Outcome("STORAGE_FAILED",
+  events_.Fail(Outcome(FailureCode(status),
                        "A flush of applied data failed (" + status.ToString() + "); the node must stop."));
 }
 
@@ -314,7 +314,7 @@ void Engine::FinishData() {
   Status status = options_.sync ? Status::OK() : wal_.WriteSynced(rocksdb::WriteBatch());
   if (status.ok()) status = FlushData(true);
   if (status.ok()) return;
-  events_.Fail(Outcome("STORAGE_FAILED", "The final flush of applied data failed (" + status.ToString() + ")."));
+  events_.Fail(Outcome(FailureCode(status), "The final flush of applied data failed (" + status.ToString() + ")."));
 }
 
 }  // namespace basalt

@@ -35,7 +35,7 @@ namespace basalt {
 using rocksdb::ColumnFamilyHandle;
 using rocksdb::Status;
 
-/** The code of a failed read or background job. Damaged files can be replaced, unlike a failing disk. */
+/** The code of a failed call. Damaged files can be replaced, unlike a failing disk. After RocksDB has met damage, its writes return it, too. */
 inline const char* FailureCode(const Status& status) {
   return status.IsCorruption() ? "STORAGE_CORRUPT" : "STORAGE_FAILED";
 }

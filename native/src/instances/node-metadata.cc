@@ -40,7 +40,7 @@ Outcome DamagedMetadata(const std::string& directory) {
 }
 
 Outcome NotWritten(const Status& status) {
-  return Outcome("STORAGE_FAILED",
+  return Outcome(FailureCode(status),
                  "The node's metadata cannot be written (" + status.ToString() + "); the node must stop.");
 }
 

@@ -147,7 +147,7 @@ bool LogThread::WriteAndSync(std::span<LogWork> batches, uint64_t max_trimmed) {
   Add(statistics_->log_batches, batches.size());
   Add(statistics_->log_writes, 1);
   if (status.ok()) return true;
-  events_->Fail(Outcome("STORAGE_FAILED", "A write to the raft log failed (" + status.ToString() +
+  events_->Fail(Outcome(FailureCode(status), "A write to the raft log failed (" + status.ToString() +
                                               "); no later write was acknowledged, and the node must stop."));
   return false;
 }

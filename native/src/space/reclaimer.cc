@@ -196,7 +196,7 @@ bool Reclaimer::Flush() {
   if (events_->failed()) return false;
   const Status status = flush_();
   if (!status.ok() && !status.IsTryAgain()) {
-    events_->Fail(Outcome("STORAGE_FAILED", "A flush of applied data failed (" + status.ToString() + "); the node must stop."));
+    events_->Fail(Outcome(FailureCode(status), "A flush of applied data failed (" + status.ToString() + "); the node must stop."));
   }
   return status.ok();
 }

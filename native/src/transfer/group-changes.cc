@@ -28,7 +28,7 @@ bool GroupChanges::Check(const Status& status, const char* what) {
   if (events_->failed()) return false;
   if (status.ok()) return true;
   const std::string reason = std::string(what) + " failed (" + status.ToString() + "); the node must stop. ";
-  events_->Fail(Outcome("STORAGE_FAILED", reason + "Its next start finds the old shard or the new one."));
+  events_->Fail(Outcome(FailureCode(status), reason + "Its next start finds the old shard or the new one."));
   return false;
 }
 
@@ -193,7 +193,7 @@ Outcome GroupChanges::Recover() {
     changes.emplace_back(GetU32(rows->key().data()), std::move(change));
   }
   if (!rows->status().ok()) {
-    return Outcome("STORAGE_FAILED",
+    return Outcome(FailureCode(rows->status()),
                    "The records of changed shards cannot be read (" + rows->status().ToString() + ").");
   }
   rows = nullptr;
@@ -228,8 +228,8 @@ Outcome GroupChanges::RecoverOne(uint32_t group, const GroupChange& change) {
     }
   }
   if (status.ok()) return Outcome();
-  return Outcome("STORAGE_FAILED", "An interrupted change of shard " + std::to_string(group) +
-                                       " cannot be completed (" + status.ToString() + "). Nothing was started.");
+  return Outcome(FailureCode(status), "An interrupted change of shard " + std::to_string(group) +
+                                          " cannot be completed (" + status.ToString() + "). Nothing was started.");
 }
 
 }  // namespace basalt

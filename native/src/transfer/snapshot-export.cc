@@ -143,8 +143,8 @@ Status SnapshotExport::CheckReadable([[maybe_unused]] const std::string& from,
   Pace pace(&instances_->rest_per_work);
   for (rows->Seek(from); rows->Valid(); rows->Next()) pace.GiveWay();
   if (!rows->status().ok()) {
-    events_->Fail(Outcome("STORAGE_CORRUPT", "Rows for a snapshot cannot be read (" + rows->status().ToString() +
-                                                 ")."));
+    events_->Fail(Outcome(FailureCode(rows->status()),
+                          "Rows for a snapshot cannot be read (" + rows->status().ToString() + ")."));
   }
   return rows->status();
 #endif
