@@ -76,7 +76,8 @@ export class EvaluationNotes {
       end(lock, sequence);
     });
     around(views, "pin", (pin, ready) => {
-      const operation = this.pinning;
+      // The view judges expiry by the time of this call, so views of one state have the order of their calls.
+      const [operation, count] = [this.pinning, this.numbers.next()];
       const overtaking: { readonly lock: KeyLock; readonly before: Order }[] = [];
       const locked = (lock: KeyLock): void => {
         if (operation !== undefined && changesKeyOf(lock, operation))
@@ -93,7 +94,7 @@ export class EvaluationNotes {
             ({ lock }) => (endSequences.get(lock) ?? Infinity) > appliedSequence,
           );
           const isLater = missed !== undefined && missed.before.sequence <= appliedSequence;
-          operation.order = isLater ? missed.before : this.order(appliedSequence, true);
+          operation.order = isLater ? missed.before : { ...this.order(appliedSequence, true), count };
         }
         ready(view);
       });
