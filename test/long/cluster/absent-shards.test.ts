@@ -113,12 +113,14 @@ test("every node shows each key and item once, and outdates its clients' copies"
     expect(file.match(/key:\d+/g)?.length).toBe(KEYS.length);
     const caching = await RawConnection.open(redisPort);
     caching.send("HELLO 3\r\nCLIENT TRACKING ON\r\n");
+    await caching.until((received) => received.includes("+OK\r\n"));
     for (const key of KEYS.slice(1, 40)) {
       caching.received = "";
       caching.send(`STRLEN ${key}\r\n`);
-      await caching.until((received) => /:\d+\r\n$/.test(received));
+      // A node that is slow to follow a shard outdates all copies, perhaps right behind the reply.
+      await caching.until((received) => /^:\d+\r\n/m.test(received));
       await first.send("APPEND", key, "!");
-      await caching.until((received) => received.includes("invalidate"));
+      await caching.until((received) => /^:\d+\r\n[^]*invalidate/m.test(received));
     }
     caching.close();
   }
