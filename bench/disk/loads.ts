@@ -15,17 +15,17 @@ export interface DiskLoad {
 
 export const READS: readonly DiskLoad[] = [
   { title: "GET", workload: "get", floor: 1 },
-  { title: "GET, pipeline 16", workload: "get", pipeline: 16, floor: 0.9 },
+  { title: "GET, pipeline 16", workload: "get", pipeline: 16, floor: 1 },
   { title: "YCSB C: skewed GET", workload: "get", distribution: "zipfian" },
-  { title: "cold GET", workload: "get", isCold: true, floor: 1.1 },
-  { title: "cold GET, pipeline 16", workload: "get", pipeline: 16, isCold: true, floor: 1.1 },
+  { title: "cold GET", workload: "get", isCold: true, floor: 1 },
+  { title: "cold GET, pipeline 16", workload: "get", pipeline: 16, isCold: true, floor: 1 },
 ];
 
 export const WRITES: readonly DiskLoad[] = [
-  { title: "cold, 90 % reads", workload: "mostly-get", isCold: true, floor: 1.1 },
+  { title: "cold, 90 % reads", workload: "mostly-get", isCold: true, floor: 1.2 },
   { title: "YCSB B: skewed, 95 % reads", workload: "nearly-all-get", distribution: "zipfian" },
   { title: "YCSB A: skewed, 50 % reads", workload: "mixed", distribution: "zipfian" },
-  { title: "cold SET", workload: "set", isCold: true },
+  { title: "cold SET", workload: "set", isCold: true, floor: 2 },
 ];
 
 /** Loads on the data of one other type. A pair of servers is filled for each. */
