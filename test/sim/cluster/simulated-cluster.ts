@@ -79,17 +79,15 @@ export abstract class SimulatedCluster {
   // ── Events ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
   protected advance(): void {
-    const { agenda, trace } = this;
-    assert(agenda.advance(), "there is always a next event");
-    trace.step = agenda.step;
+    assert(this.agenda.advance(), "there is always a next event");
+    this.trace.step = this.agenda.step;
   }
 
   runFor(ms: number): Promise<void> {
-    const { agenda } = this;
-    const endMs = agenda.nowMs + ms;
-    return agenda.repeat(
+    const endMs = this.agenda.nowMs + ms;
+    return this.agenda.repeat(
       () => this.advance(),
-      () => agenda.nowMs >= endMs,
+      () => this.agenda.nowMs >= endMs,
     );
   }
 
@@ -127,7 +125,10 @@ export abstract class SimulatedCluster {
     if (!others[0]!.isUp && (broken.process?.life.isStopped ?? true) && !this.swarm.has("wrong-clock"))
       others[0]!.clock.offsetMs = -2000;
     const endMs = agenda.nowMs + OUTAGE_MS;
-    for (const node of others) {
+    // A release without probes keeps a leader whose large packets are lost.
+    const hasWrongMtu = this.swarm.parts.get("lasting-1")?.includes("MTU") === true;
+    const mustServe = !hasWrongMtu || nodes.every(({ release }) => release >= Level.probes);
+    for (const node of mustServe ? others : []) {
       for (let reply: string | undefined; reply !== "OK"; await this.runFor(100)) {
         assert(
           agenda.nowMs < endMs,
@@ -145,8 +146,7 @@ export abstract class SimulatedCluster {
         link.abandon();
       }
     }
-    const allProbe = nodes.every(({ release }) => release >= Level.probes);
-    if (allProbe && this.swarm.parts.get("lasting-1")?.includes("MTU") === true) await this.forbidFlapping();
+    if (hasWrongMtu && mustServe) await this.forbidFlapping();
     this.kept = undefined;
     this.swarm.hasDeadline = false;
   }
