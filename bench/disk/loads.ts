@@ -17,8 +17,8 @@ export const READS: readonly DiskLoad[] = [
   { title: "GET", workload: "get", floor: 1 },
   { title: "GET, pipeline 16", workload: "get", pipeline: 16, floor: 1 },
   { title: "YCSB C: skewed GET", workload: "get", distribution: "zipfian" },
-  { title: "cold GET", workload: "get", isCold: true, floor: 1 },
-  { title: "cold GET, pipeline 16", workload: "get", pipeline: 16, isCold: true, floor: 1 },
+  { title: "cold GET", workload: "get", isCold: true, floor: 1.1 },
+  { title: "cold GET, pipeline 16", workload: "get", pipeline: 16, isCold: true, floor: 1.1 },
 ];
 
 export const WRITES: readonly DiskLoad[] = [
