@@ -35,7 +35,10 @@ namespace basalt {
 using rocksdb::ColumnFamilyHandle;
 using rocksdb::Status;
 
-/** The code of a failed call. Damaged files can be replaced, unlike a failing disk. After RocksDB has met damage, its writes return it, too. */
+/**
+ * The code of a failed call. Damaged files can be replaced, unlike a failing disk. A write can report damage, too: once a
+ * compaction has found some, RocksDB fails all later writes with that status.
+ */
 inline const char* FailureCode(const Status& status) {
   return status.IsCorruption() ? "STORAGE_CORRUPT" : "STORAGE_FAILED";
 }
