@@ -54,6 +54,10 @@ export const ALL_KEYS = Object.values(POOLS).flat();
  * change them: see `corrupt-sketches` in differences.json.
  */
 const OTHER_KEYS = ALL_KEYS.filter((key) => !POOLS.sketch.includes(key));
+/** Only GEOADD writes this key. In the others, ZADD puts many members into one place, and COUNT would choose among them: see `equal-distances`. */
+export const APART = "places apart";
+/** The members that most commands on places name. No two are equally far from a third. */
+export const COMMON_PLACES = [0, 1, 3, 7, 15].map((step, at) => [`${13.4 + step / 256}`, "52.5", `p${at}`]);
 const FIELDS = ["f0", "f1", "f2", "f3", "f4", "", "f\x00\r\n", "field with a longer name", "7", "f9"];
 const INTEGERS = [
   "0",
@@ -90,9 +94,7 @@ export class CommandMaker {
       ...POOLS.string.map((key) => plain(["SET", key, this.value()], [key])),
       ...POOLS.hash.map((key) => plain(["HSET", key, ...this.pairs(1, 6)], [key])),
       ...POOLS.sortedSet.map((key) => plain(["ZADD", key, "1", "a", "2", "b", "2.5", "m1"], [key])),
-      ...POOLS.places.map((key) =>
-        plain(["GEOADD", key, "13.4", "52.5", "p1", "13.41", "52.51", "p2"], [key]),
-      ),
+      ...[...POOLS.places, APART].map((key) => plain(["GEOADD", key, ...COMMON_PLACES.flat()], [key])),
       ...POOLS.set.map((key) => plain(["SADD", key, this.field(), String(this.random.below(12))], [key])),
       ...POOLS.list.map((key) => plain(["RPUSH", key, this.value(), this.value()], [key])),
       ...POOLS.stream.flatMap((key) =>

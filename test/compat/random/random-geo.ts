@@ -1,6 +1,6 @@
 // Random forms of the commands on places. Most places lie around three points, so that searches of every size find some.
 import type { ByteString } from "../../../src/base/primitives/index";
-import { plain } from "../command-maker";
+import { APART, COMMON_PLACES, plain } from "../command-maker";
 import type { CommandMaker, RandomCommand } from "../command-maker";
 
 type Generate = (make: CommandMaker) => RandomCommand;
@@ -35,8 +35,6 @@ export const GEO_TAGS: readonly string[] = [
 
 /** Searches store distances only here, because their last digits may differ from those of Redis. */
 const DISTANCES = "distances";
-/** Only GEOADD writes this key. In the others, ZADD puts many members into one place, and COUNT would choose among them: see `equal-distances`. */
-const APART = "places apart";
 const CENTERS = [
   [13.4, 52.5],
   [-179.9, -17.8],
@@ -65,7 +63,7 @@ function position(make: CommandMaker): readonly ByteString[] {
 function member(make: CommandMaker): ByteString {
   const { random } = make;
   if (random.chance(0.01)) return make.longName();
-  return `p${random.below(random.chance(0.9) ? 5 : 300)}`;
+  return `p${random.below(random.chance(0.9) ? COMMON_PLACES.length : 300)}`;
 }
 
 function geoadd(make: CommandMaker): RandomCommand {
