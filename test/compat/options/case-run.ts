@@ -1,11 +1,11 @@
 // Runs the cases of option-cases.ts on a redis-server and on Basalt.
 import { setTimeout as sleep } from "node:timers/promises";
-import { TestedServer } from "../../support/cluster/tested-server";
+import { IS_CLUSTER, TestedServer } from "../../support/cluster/tested-server";
 import { wordsOf } from "../error-texts/error-text";
 import { FrameClient } from "../frame-client";
 import { inSharedWords } from "../older-words";
 import { ReferenceServer, freePort } from "../reference-server";
-import { CASES, CASES_OF_A_CLUSTER, CASES_OF_REDIS_8, ENDING_CASES } from "./option-cases";
+import { CASES, CASES_OF_A_CLUSTER, CASES_OF_ONE_NODE, CASES_OF_REDIS_8, ENDING_CASES } from "./option-cases";
 import { SIZE_CASES, SIZE_CASES_OF_REDIS_8 } from "./size-cases";
 
 const STEP = /^(?:(B|B waits): )?(.*?)(?: > (\w+))?$/;
@@ -74,7 +74,9 @@ async function runCase(port: number, text: string): Promise<string[]> {
       else seen.push(`${step} → ${first[0]}`);
     }
     for (const client of [a, b])
-      seen.push(`${(await client.taken()).join(" ")} ${client.isClosed ? "closed" : "open"}`);
+      seen.push(
+        `${client === a ? "A" : "B"}: ${(await client.taken()).join(" ")} ${client.isClosed ? "closed" : "open"}`,
+      );
     return seen;
   } finally {
     for (const client of [a, b]) client.close();
@@ -127,6 +129,7 @@ export async function differencesOfCases(program: string | undefined): Promise<s
     ...(program === undefined ? [] : [...SIZE_CASES_OF_REDIS_8, ...CASES_OF_REDIS_8]),
     ...SIZE_CASES,
     ...CASES,
+    ...(IS_CLUSTER ? [] : CASES_OF_ONE_NODE),
     firstEnding!,
   ]);
   for (const ending of otherEndings) await compare([ending]);

@@ -10,7 +10,7 @@ import { REDIS_8 } from "../current-dialects";
 import { REDIS_7_0 } from "../dialect";
 import { randomScan } from "../whole-scans";
 import { commandsIn, differencesOfCases } from "./case-run";
-import { CASES, CASES_OF_A_CLUSTER, CASES_OF_REDIS_8, ENDING_CASES } from "./option-cases";
+import { CASES, CASES_OF_A_CLUSTER, CASES_OF_ONE_NODE, CASES_OF_REDIS_8, ENDING_CASES } from "./option-cases";
 
 /** Feeds are Basalt's own. The others belong to Redis's modules, which no redis-server of the tests has. */
 const WITHOUT_REFERENCE = /^(feed\||(json|bf|cf|cms|topk|tdigest|ts|ft)\.)/;
@@ -56,7 +56,9 @@ test("no option of a command is left without a comparison", () => {
   const leftByChance = unusedOptions(randomCommands());
   expect(leftByChance).toContain("client|kill LADDR");
   const leftByCases = unusedOptions(
-    [...CASES, ...CASES_OF_REDIS_8, ...CASES_OF_A_CLUSTER, ...ENDING_CASES].flatMap(commandsIn),
+    [...CASES, ...CASES_OF_ONE_NODE, ...CASES_OF_REDIS_8, ...CASES_OF_A_CLUSTER, ...ENDING_CASES].flatMap(
+      commandsIn,
+    ),
   );
   expect(leftByChance.filter((option) => leftByCases.includes(option))).toEqual(REFUSED);
 });

@@ -20,6 +20,7 @@ let manager: ManagerClient;
 
 beforeAll(async () => {
   const flags = ["router", "manager", "dynamodb"].flatMap((name) => [`--${name}-port`, "0"]);
+  flags.push("--shards", "1");
   node = await BasaltProcess.start({ directory: pathOf("data"), flags, metricsPort: "0" });
   plain = new RouterClient(node.ports["router"]!);
   manager = new ManagerClient(node.ports["manager"]!);
