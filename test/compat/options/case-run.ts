@@ -73,10 +73,11 @@ async function runCase(port: number, text: string): Promise<string[]> {
       else if (first.startsWith("$")) variables.set(`$${name}`, String(JSON.parse(first.slice(1))));
       else seen.push(`${step} → ${first[0]}`);
     }
-    for (const client of [a, b])
-      seen.push(
-        `${client === a ? "A" : "B"}: ${(await client.taken()).join(" ")} ${client.isClosed ? "closed" : "open"}`,
-      );
+    // A node of a cluster first hands its shards over.
+    if (IS_CLUSTER && ENDING_CASES.includes(text))
+      for (let polls = 0; polls < MOST_POLLS && !b.isClosed; polls++) await sleep(POLL_MS);
+    for (const [name, client] of Object.entries({ A: a, B: b }))
+      seen.push(`${name}: ${(await client.taken()).join(" ")} ${client.isClosed ? "closed" : "open"}`);
     return seen;
   } finally {
     for (const client of [a, b]) client.close();
