@@ -59,7 +59,8 @@ testInFolder("a power cut loses exactly what was not synced", async (folder) => 
     write("probe", "synced", true);
     await disk.cutPower();
     await disk.reboot();
-    expect(readFileSync(join(disk.path, "log"), "utf8")).toBe("synced");
+    // The journal may have the file's new size, but never the new bytes.
+    expect(["synced", `synced${"\0".repeat(12)}`]).toContain(readFileSync(join(disk.path, "log"), "utf8"));
   } finally {
     disk.remove();
     await disk.removed();
