@@ -102,7 +102,7 @@ const FORMS = {
   ending: raw`return $$reply ¦ return $$reply ¦ return $$reply ¦ redis.setresp(3) return $$reply ¦ return $$reply, 2 ¦ $$uncaught ¦ return`,
   // These avoid the differences "line-breaks-in-errors" and "uncaught-tables".
   uncaught: raw`error(oneLine($scalar)) ¦ error(oneLine($string), $small) ¦ error({err = oneLine($scalar)}) ¦ error(redis.error_reply(oneLine($string)))
-    error($$newList) ¦ error(redis.pcall($$command)) ¦ assert(false, oneLine($scalar)) ¦ absent() ¦ absent = 1`,
+    error($$newList) ¦ error(oneLineReply(redis.pcall($$command))) ¦ assert(false, oneLine($scalar)) ¦ absent() ¦ absent = 1`,
   block: raw`$$statement;
     ---
     $$statement; ¦ $$statement; $$statement; ¦ local n1, s1 = cut($number), cut($string); $$statement; $$statement;`,
@@ -118,7 +118,7 @@ const FORMS = {
     for s1, s2 in ($string):gmatch($pattern) do spend() note(s1, s2) $$block end ¦ for n1 in coroutine.wrap($$generator) do spend() note(n1) end
     while $condition do spend() $$block if $condition then break end end ¦ repeat spend() local n2 = $number $$block until $condition
     do local made = {} for i = 1, 3 do local n1 = i made[i] = function() spend() n1 = n1 + i return $number end end note(made[1](), made[3](), made[1]()) end
-    note(pcall(function() $$block end)) ¦ note(xpcall(function() $$block $$failure end, $$function))
+    note(pcall(function() $$block end)) ¦ note(xpcall(function() $$block $$failure end, padded($$function)))
     note(redis.call($$command)) ¦ note(redis.pcall($$command)) ¦ note(pcall(redis.call, $$command)) ¦ redis.setresp(3) ¦ note(loadstring($code)(2))`,
 };
 

@@ -15,7 +15,7 @@ const CALLS = {
   number: `
     ${each("math", "abs acos asin atan ceil cos cosh deg exp floor frexp log log10 modf rad sin sinh sqrt tan tanh", "$number")}
     ${each("math", "atan2 fmod mod pow max min", "$number, $number")}
-    math.ldexp($number, $small) ¦ math.random() ¦ math.random($byte) ¦ math.random($small, $number)
+    math.ldexp($number, $small) ¦ math.random() ¦ math.random($byte) ¦ math.random(narrow($small), narrow($number))
     ${each("bit", "bnot bswap tobit", "$number")}
     ${each("bit", "band bor bxor", "$number, $number, $number")}
     ${each("bit", "lshift rshift arshift rol ror", "$number, $byte")}
@@ -30,9 +30,9 @@ const CALLS = {
     struct.pack($layout, $number, $number, $scalar)`,
   other: `
     assert($values) ¦ pcall(error, $value, $small) ¦ select($small, $values) ¦ unpack($list) ¦ unpack($table, $small, $small)
-    pcall($function, $$stored) ¦ xpcall($function, $function) ¦ next($table) ¦ next($table, $$key) ¦ pairs($table) ¦ ipairs($table)
+    pcall($function, $$stored) ¦ xpcall($function, padded($function)) ¦ next($table) ¦ next($table, $$key) ¦ pairs($table) ¦ ipairs($table)
     rawequal($value, $value) ¦ rawget($table, $$key) ¦ rawget($$library, $$key) ¦ rawset($table, $$key, $$stored) ¦ rawset($$library, $$key, 1)
-    getmetatable($value) ¦ setmetatable($$newRecord, $metatable) ¦ setmetatable($$library, $metatable) ¦ loadstring($code, $string) ¦ load(pieces($code, $code))
+    getmetatable($value) ¦ setmetatable($$newRecord, $metatable) ¦ setmetatable($$library, $$metatable) ¦ loadstring($code, $string) ¦ pcall(load, pieces($code, $$code))
     collectgarbage('count') > 0 ¦ collectgarbage('step', 0) ~= nil ¦ gcinfo() > 0 ¦ os.clock() >= 0 ¦ #string.dump(function() end) > 0
     string.find($string, $pattern, $small) ¦ string.find($string, $string, $small, true) ¦ string.match($string, $pattern, $small)
     string.gmatch($string, $pattern)() ¦ string.gfind($string, $pattern)() ¦ math.randomseed($byte)
@@ -45,9 +45,9 @@ const CALLS = {
     configured('decode_max_depth', $small) ¦ configured('encode_number_precision', $small) ¦ configured('encode_keep_buffer', $setting)
     configured('encode_invalid_numbers', $setting) ¦ configured('decode_invalid_numbers', $setting) ¦ configured('decode_array_with_array_mt', $setting)
     json.encode($value) ¦ json.encode($newRecord) ¦ json.decode($json) ¦ json.encode(json.decode($json))
-    cmsgpack.unpack($packed) ¦ cmsgpack.unpack_one($packed, $small) ¦ cmsgpack.unpack_limit($packed, $small, $small)
-    struct.unpack($layout, ($string):rep(4), $small) ¦ struct.unpack($layout, struct.pack('>ddd', $number, $number, $number))
-    redis.call($$command) ¦ redis.pcall($$command) ¦ redis.error_reply($string) ¦ redis.status_reply($string) ¦ redis.setresp($small) ¦ redis.acl_check_cmd($$command)
+    cmsgpack.unpack($packed) ¦ cmsgpack.unpack_one($packed, $small) ¦ cmsgpack.unpack_limit($packed, $small, $$small) ¦ cmsgpack.unpack_limit($packed, $$small, $small)
+    struct.unpack(sized($$layout), ($string):rep(4), $small) ¦ struct.unpack(sized($layout), struct.pack('>ddd', $number, $number, $number))
+    redis.call($$command) ¦ redis.pcall($$command) ¦ redis.error_reply($string) ¦ redis.status_reply($string) ¦ redis.setresp(whole($small)) ¦ redis.acl_check_cmd($$command)
     redis.acl_check_cmd('ECHO', $value)
     redis.log(redis.LOG_DEBUG, $values) ¦ redis.log($small) ¦ redis.set_repl($small) ¦ redis.replicate_commands() ¦ redis.breakpoint() ¦ redis.debug($value)`,
 };
@@ -55,7 +55,7 @@ const CALLS = {
 function nameOf(code: string): string {
   const [, setting] = /^configured\('(\w+)/.exec(code) ?? [];
   if (setting !== undefined) return `cjson.${setting}`;
-  // These functions always fail.
+  // These functions always fail, or must not meet a handler of xpcall.
   return (/pcall\(([a-z.]+),/.exec(code) ?? /([\w.]+)\(/.exec(code))![1]!;
 }
 

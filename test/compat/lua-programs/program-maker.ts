@@ -36,7 +36,10 @@ export const DESCRIBING = String.raw`
     return table.concat(values, ' ')
   end`.replaceAll("\n", " ");
 
-/** The sign of a NaN from the C library depends on its version, so `signless` replaces that NaN. */
+/**
+ * The sign of a NaN from the C library depends on its version, so `signless` replaces that NaN.
+ * `narrow`, `whole`, `sized` and `padded` avoid the differences "wide-random-ranges", "wrong-calls-in-lua" and "handlers-of-xpcall".
+ */
 const PRELUDE = String.raw`${DESCRIBING}
   local notes, fuel, json = {}, 0, cjson.new()
   local function note(...) notes[#notes + 1] = shown(...) end
@@ -50,6 +53,15 @@ const PRELUDE = String.raw`${DESCRIBING}
     return kind
   end
   local function oneLine(value) return type(value) == 'string' and value:gsub('[\r\n]', '_') or cut(value) end
+  local function oneLineReply(reply) return type(reply) == 'table' and reply or oneLine(reply) end
+  local function narrow(value) local number = tonumber(value) if number and not (math.abs(number) < 1e9) then return 1e9 end return value end
+  local function whole(value) return value == 2.5 and 2 or value end
+  local function sized(layout) return type(layout) == 'string' and layout:gsub('([fd].*)c0', '%1c2') or layout end
+  local function padded(handler)
+    if not pcall(string.dump, handler) then return handler end
+    local function below(depth, message) if depth == 0 then return (handler(message)) end return (below(depth - 1, message)) end
+    return function(message) return (below(8, message)) end
+  end
   local function signless(value) return value ~= value and 0/0 or value end
   local function pieces(...) local all = {...} return function() return table.remove(all, 1) end end
   local function configured(name, ...) return json[name](...) end

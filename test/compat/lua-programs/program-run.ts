@@ -15,7 +15,7 @@ const NOT_IN_REDIS_7_0 = new RegExp(
     // It writes numbers in commands, and NaN in replies, otherwise than its successors.
     /^'[A-Z]+', .*\$(number|scalar)|\{double = \$/,
     // It can crash at a check of a command without its key, and at an uncaught table without a text in `err`.
-    /acl_check_cmd\(\$|^error\((\{err = oneLine|\$\$newList|redis\.pcall)/,
+    /acl_check_cmd\(\$|^error\((\{err = oneLine|\$\$newList|oneLineReply)/,
   ]
     .map(({ source }) => source)
     .join("|"),
