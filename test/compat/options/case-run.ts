@@ -134,7 +134,8 @@ export async function differencesOfCases(program: string | undefined): Promise<s
     firstEnding!,
   ]);
   for (const ending of otherEndings) await compare([ending]);
-  if (program !== undefined)
+  // The reference has all slots on one node.
+  if (program !== undefined && !IS_CLUSTER)
     await compare(CASES_OF_A_CLUSTER, [
       "--cluster-enabled",
       "yes",
