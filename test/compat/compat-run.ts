@@ -6,7 +6,7 @@ import { SeededRandom } from "../../src/base/primitives/index";
 import type { ByteString } from "../../src/base/primitives/index";
 import type { TypedReply } from "../../src/formats/resp/index";
 import { within } from "../support/cluster/deadlines";
-import { TestedServer } from "../support/cluster/tested-server";
+import { IS_SHARDED, TestedServer } from "../support/cluster/tested-server";
 import { CommandMaker } from "./command-maker";
 import type { RandomCommand } from "./command-maker";
 import { isSameTransaction } from "./comparison";
@@ -325,6 +325,8 @@ export class CompatRun {
    */
   private async transaction(at: number): Promise<number> {
     const steps = randomTransaction(this.maker, this.options.dialect);
+    // KEYS waits until earlier transactions have released their locks: see `watch-meets-locks`.
+    if (IS_SHARDED) await this.compare(at, [["KEYS", "none*"]]);
     this.queued = [];
     let isOpen = false;
     for (let from = 0; from < steps.length;) {
