@@ -3,7 +3,8 @@
 // then says that it was skipped.
 import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
+import { freePort } from "../support/processes/free-ports";
 import { temporaryDirectory } from "../support/processes/basalt-process";
 import { presentChecker } from "../long/installation/programs";
 
@@ -67,18 +68,6 @@ function accepts(port: number): Promise<boolean> {
     socket.once("connect", () => {
       socket.destroy();
       resolve(true);
-    });
-  });
-}
-
-export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      if (address === null || typeof address === "string") throw new Error("a listening server has a port");
-      server.close(() => resolve(address.port));
     });
   });
 }

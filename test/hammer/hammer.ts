@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/primitives/index";
 import { Coverage } from "../compat/coverage";
-import { freePort } from "../support/cluster/free-ports";
+import { freePort } from "../support/processes/free-ports";
 import { RedisClient } from "../support/processes/redis-client";
 import { Alarm } from "./alarm";
 import { BusyClock } from "./busy-clock";

@@ -4,7 +4,8 @@ import { IS_CLUSTER, TestedServer } from "../../support/cluster/tested-server";
 import { wordsOf } from "../error-texts/error-text";
 import { FrameClient } from "../frame-client";
 import { inSharedWords } from "../older-words";
-import { ReferenceServer, freePort } from "../reference-server";
+import { freePort } from "../../support/processes/free-ports";
+import { ReferenceServer } from "../reference-server";
 import { CASES, CASES_OF_A_CLUSTER, CASES_OF_ONE_NODE, CASES_OF_REDIS_8, ENDING_CASES } from "./option-cases";
 import { SIZE_CASES, SIZE_CASES_OF_REDIS_8 } from "./size-cases";
 

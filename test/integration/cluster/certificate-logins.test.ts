@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { eventually } from "../../support/cluster/deadlines";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { withCluster } from "../../support/cluster/process-cluster";
 import { makeAuthority } from "../../support/processes/authority";
 import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";

@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { eventually } from "../../support/cluster/deadlines";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { ENTRY, REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 
 test("a local cluster ends with a clear message if one of its nodes cannot start", async () => {

@@ -2,7 +2,7 @@
 // The others are paused and not killed, because a start on a slow machine can take longer than an HTTP request waits.
 import { withCluster } from "../../support/cluster/process-cluster";
 import type { ProcessCluster } from "../../support/cluster/process-cluster";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 
 jest.setTimeout(120_000);
 

@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { ENTRY, REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 
 const PORTS = /\b(?:6379|6380|7378|7379|7380|8000|8081|9090|50051)\b/g;

@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { SeededRandom } from "../../../src/base/primitives/index";
 import { eventually, pause } from "../../support/cluster/deadlines";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { withCluster } from "../../support/cluster/process-cluster";
 import { basalt, windowReaches } from "../../support/processes/archive-commands";
 import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";

@@ -6,7 +6,7 @@ import { createServer, request } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { S3 } from "@aws-sdk/client-s3";
 import { eventually } from "../../support/cluster/deadlines";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { DUMMY_AWS } from "../../support/processes/archive-commands";
 import { checker } from "../installation/programs";
 

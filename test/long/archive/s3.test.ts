@@ -3,7 +3,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, pause } from "../../support/cluster/deadlines";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { DUMMY_AWS, archiveStatus, basalt, windowReaches } from "../../support/processes/archive-commands";
 import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 import { RedisClient } from "../../support/processes/redis-client";

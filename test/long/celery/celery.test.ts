@@ -1,5 +1,5 @@
 // A Celery worker with the settings of the manual, on three nodes with three shards, while nodes are killed.
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { withCluster } from "../../support/cluster/process-cluster";
 import type { ProcessCluster } from "../../support/cluster/process-cluster";
 import { CeleryWorker } from "./celery-worker";

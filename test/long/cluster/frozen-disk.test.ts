@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { eventually, pause } from "../../support/cluster/deadlines";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 import { RedisClient } from "../../support/processes/redis-client";
 import { ThinDisk } from "../../support/processes/thin-disk";

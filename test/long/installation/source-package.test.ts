@@ -2,7 +2,7 @@
 // The test of git installs the last commit, not the working tree.
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 import { RedisClient } from "../../support/processes/redis-client";
 import { StartedCommand, run } from "./programs";

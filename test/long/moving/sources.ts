@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { slotOf } from "../../../src/base/primitives/index";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { TypedClient, isError, render } from "../../compat/typed-client";
 import { temporaryDirectory } from "../../support/processes/basalt-process";
 import { checker } from "../installation/programs";

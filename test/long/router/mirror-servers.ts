@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { Etcd3 } from "etcd3";
 import { Client } from "pg";
 import { eventually } from "../../support/cluster/deadlines";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { temporaryDirectory } from "../../support/processes/basalt-process";
 
 export const PASSWORD = "mirror-secret";

@@ -1,7 +1,7 @@
 // The router's API on three nodes with three shards, directly and through `basalt router`, while keys move and nodes fail.
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "../../support/cluster/deadlines";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { withCluster } from "../../support/cluster/process-cluster";
 import type { ProcessCluster } from "../../support/cluster/process-cluster";
 import { RouterClient } from "../../integration/protocols/http/router/router-client";

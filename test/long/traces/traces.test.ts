@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { freePort } from "../../support/cluster/free-ports";
+import { freePort } from "../../support/processes/free-ports";
 import { withCluster } from "../../support/cluster/process-cluster";
 import { RouterClient } from "../../integration/protocols/http/router/router-client";
 import { dynamoDbAt } from "../../support/processes/dynamodb-client";

@@ -10,7 +10,7 @@ import { BasaltProcess, ENTRY, temporaryDirectory } from "../processes/basalt-pr
 import type { Exit } from "../processes/basalt-process";
 import { RedisClient } from "../processes/redis-client";
 import { eventually, pause, within } from "./deadlines";
-import { freePort } from "./free-ports";
+import { freePort } from "../processes/free-ports";
 
 export interface ClusterOptions {
   /** The number of first members. Default: 3. */

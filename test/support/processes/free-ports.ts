@@ -1,24 +1,40 @@
-// Free ports for nodes that must know each other's ports before they start.
+// Ports for servers whose addresses must be known before they start.
 import { randomInt } from "node:crypto";
+import { createSocket } from "node:dgram";
+import type { EventEmitter } from "node:events";
+import { once } from "node:events";
 import { createServer } from "node:net";
-import type { AddressInfo, Server } from "node:net";
 
 /** Linux hands out ports from 32,768 on, so the connections of other tests cannot take these meanwhile. */
 const PORTS = [12_000, 32_768] as const;
 
-function listening(): Promise<Server> {
-  return new Promise((resolve, reject) => {
-    const server = createServer().once("error", (error: NodeJS.ErrnoException) =>
-      error.code === "EADDRINUSE" ? resolve(listening()) : reject(error),
-    );
-    server.listen(randomInt(...PORTS), "127.0.0.1", () => resolve(server));
-  });
+async function opens(socket: EventEmitter): Promise<boolean> {
+  try {
+    await once(socket, "listening");
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return false;
+    throw error;
+  }
 }
 
-/** Returns ports that are free now. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(Array.from({ length: count }, listening));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
+/**
+ * A free TCP port that no other test gets, also while its server is down.
+ * For that, the UDP port with the same number stays open until this process ends.
+ */
+export async function freePort(): Promise<number> {
+  for (;;) {
+    const port = randomInt(...PORTS);
+    const claim = createSocket("udp4").unref();
+    const probe = createServer();
+    if ((await opens(claim.bind(port, "127.0.0.1"))) && (await opens(probe.listen(port, "127.0.0.1")))) {
+      await once(probe.close(), "close");
+      return port;
+    }
+    claim.close();
+  }
+}
+
+export function freePorts(count: number): Promise<number[]> {
+  return Promise.all(Array.from({ length: count }, freePort));
 }

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePort } from "../cluster/free-ports";
+import { freePort } from "./free-ports";
 import { TypedClient, isError, render } from "../../compat/typed-client";
 import { temporaryDirectory } from "./basalt-process";
 

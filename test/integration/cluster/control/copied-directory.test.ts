@@ -1,7 +1,7 @@
 // A copy of a data directory is no second node. Of the two, the one that starts later is refused, and ends with the reason.
 import { cpSync } from "node:fs";
 import { pause } from "../../../support/cluster/deadlines";
-import { freePort } from "../../../support/cluster/free-ports";
+import { freePort } from "../../../support/processes/free-ports";
 import { withCluster } from "../../../support/cluster/process-cluster";
 import type { ProcessCluster } from "../../../support/cluster/process-cluster";
 import { BasaltProcess } from "../../../support/processes/basalt-process";

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "../../../support/cluster/deadlines";
-import { freePort } from "../../../support/cluster/free-ports";
+import { freePort } from "../../../support/processes/free-ports";
 import { withCluster } from "../../../support/cluster/process-cluster";
 import { runCommands } from "../../docs/page-commands";
 import { ENTRY, REPOSITORY } from "../../../support/processes/basalt-process";

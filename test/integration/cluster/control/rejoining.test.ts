@@ -4,7 +4,7 @@ import { eventually } from "../../../support/cluster/deadlines";
 import { withCluster } from "../../../support/cluster/process-cluster";
 import { BasaltProcess, temporaryDirectory } from "../../../support/processes/basalt-process";
 import { ran, runBasalt } from "../../../support/processes/command-line";
-import { freePort } from "../../../support/cluster/free-ports";
+import { freePort } from "../../../support/processes/free-ports";
 
 const LIMIT_MS = 90_000;
 

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { runningBasaltOn } from "../../../../src/protocols/listeners/index";
 import { EntranceClient } from "../../../../src/tools/admin-client/index";
 import { clusterOptions, loadOptions } from "../../../../src/base/config/index";
-import { freePort } from "../../../support/cluster/free-ports";
+import { freePort } from "../../../support/processes/free-ports";
 import { BasaltProcess } from "../../../support/processes/basalt-process";
 import { ran, runBasalt } from "../../../support/processes/command-line";
 import type { Ran } from "../../../support/processes/command-line";

@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "../../../support/cluster/deadlines";
-import { freePort } from "../../../support/cluster/free-ports";
+import { freePort } from "../../../support/processes/free-ports";
 import { BasaltProcess, temporaryDirectory } from "../../../support/processes/basalt-process";
 import { RedisClient } from "../../../support/processes/redis-client";
 import { TargetServer, send } from "../../../support/processes/target-server";

@@ -1,7 +1,8 @@
 // A real redis-server for tests, on a free port and without files, and a way to send it raw bytes. If redis-server is
 // not installed, `start` returns undefined, and the test reports that it was skipped.
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
+import { freePort } from "../../../support/processes/free-ports";
 
 export class LiveRedis {
   private readonly child: ChildProcess;
@@ -54,16 +55,4 @@ export class LiveRedis {
       socket.end(bytes);
     });
   }
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.on("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      if (address === null || typeof address === "string") throw new Error("a listening server has a port");
-      server.close(() => resolve(address.port));
-    });
-  });
 }

@@ -3,7 +3,7 @@ import { HIGHEST_LEVEL } from "../../../../../src/base/primitives/index";
 import { LEVELS } from "../../../../../src/cluster/control/level/node-level";
 import { openNativeStorage } from "../../../../../src/storage/engine/index";
 import { eventually } from "../../../../support/cluster/deadlines";
-import { freePort } from "../../../../support/cluster/free-ports";
+import { freePort } from "../../../../support/processes/free-ports";
 import { withCluster } from "../../../../support/cluster/process-cluster";
 import { basalt } from "../../../../support/processes/archive-commands";
 
