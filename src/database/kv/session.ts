@@ -64,7 +64,6 @@ type OfOneGroup =
   | "deleteRange"
   | "effects"
   | "lifecycle"
-  | "mayHaveRows"
   | "rows"
   | "scanNamed"
   | "stampMs"
@@ -295,11 +294,6 @@ export class GroupSession implements Reader {
   scan(from: ByteString, to: ByteString, limits: ScanLimits): ScanResult | NotReady {
     this.effects.beforeRange(from, to);
     return this.rows.scan(from, to, limits);
-  }
-
-  mayHaveRows(from: ByteString, to: ByteString): boolean {
-    this.effects.beforeRange(from, to);
-    return this.rows.mayHaveRows(from, to);
   }
 
   scanNamed(prefix: ByteString, edition: number, limits: ScanLimits): Page | NotReady {

@@ -27,8 +27,6 @@ import { Wanted, findRun, keepRuns, limitsForRuns } from "../values/runs";
 import type { RunView } from "../values/runs";
 import type { SessionView } from "./view";
 
-const FIRST_KEY: ScanLimits = { maxRows: 1, maxBytes: MAX_KEY_BYTES, valuePrefixBytes: 0 };
-
 /** The parts of the evaluator that reads use. */
 export interface ReadScope {
   readonly group: number;
@@ -208,16 +206,6 @@ export class RowReads {
     this.view.observe(result.observedSequence);
     const { ownership } = this.scope;
     return ownership.row === undefined ? result : ownership.visible(result);
-  }
-
-  /** False only if the latest view certainly has no row in [from, to), not even a hidden one. It waits for no lock and no disk. */
-  mayHaveRows(from: ByteString, to: ByteString): boolean {
-    const { storage, group } = this.scope;
-    const [lower, upper] = [rowBound(from), rowBound(to)];
-    const page = storage.scan(group, { lower, upper, ...FIRST_KEY }, this.tier);
-    if (page === notInMemory) return true;
-    const { keys, next } = mergeScan(this.overlay, false, lower, upper, FIRST_KEY, page);
-    return keys.length > 0 || next !== undefined;
   }
 
   scanNamed(

@@ -12,14 +12,17 @@ import type { ByteString } from "../../../base/primitives/index";
 import { IDLE_POLL_MS, isIdle, nextPoll, prefixEnd } from "../../../base/primitives/index";
 import {
   DATABASE_SPACES,
+  MAX_KEY_BYTES,
   Space,
   TombstoneKind,
   databaseRange,
   databaseTombstoneKey,
+  notInMemory,
   u32String,
 } from "../../../storage/engine/index";
 import type { Garbage } from "../../../storage/engine/index";
 import type { Evaluator } from "../evaluator";
+import { changedDatabases } from "../rows/overlay/changed-rows";
 import type { NotReady } from "../steps";
 import { CandidateChecks } from "./candidate-checks";
 import { Expirer } from "./expirer";
@@ -36,6 +39,7 @@ const REST_MAX_MS = 60_000;
 const SLOW_SHARE = 1 / 100;
 const SLOW_MIN_ROWS = 20;
 const STEPS_BETWEEN_TOMBSTONES = IDLE_MS / STEP_MS;
+const FIRST_KEY = { maxRows: 1, maxBytes: MAX_KEY_BYTES, valuePrefixBytes: 0 };
 
 export class Sweeper {
   private next: ByteString | undefined = undefined;
@@ -172,7 +176,11 @@ export class Sweeper {
 
   private reclaim(garbage: Garbage): void {
     for (const prefix of garbage.orphans) this.checks.evaluate(() => this.deleteOrphans(prefix));
-    for (const database of garbage.databases) this.checks.evaluate(() => this.deleteDatabase(database));
+    if (garbage.databases.length === 0) return;
+    // These wait for a later pass. So storage alone knows the rows of the others, of which there can be thousands.
+    const unapplied = changedDatabases(this.evaluator.overlay);
+    for (const database of garbage.databases)
+      if (!unapplied.has(database)) this.checks.evaluate(() => this.deleteDatabase(database));
   }
 
   private deleteOrphans(prefix: ByteString): boolean | NotReady {
@@ -188,10 +196,15 @@ export class Sweeper {
     const ranges = DATABASE_SPACES.map((space) => databaseRange(space, database));
     // Each deleted range slows RocksDB's reads until a compaction drops it. FLUSHALL has 64 ranges, and most of them are empty.
     for (const { lower, upper } of [...ranges, { lower: tombstones, upper: prefixEnd(tombstones)! }])
-      if (session.mayHaveRows(lower, upper)) session.deleteGarbage(lower, upper);
+      if (this.mayHaveRows(lower, upper)) session.deleteGarbage(lower, upper);
     session.delete(databaseTombstoneKey(database));
     this.statistics.databasesTotal++;
     return true;
+  }
+
+  private mayHaveRows(lower: ByteString, upper: ByteString): boolean {
+    const page = this.options.storage.scan(this.options.group, { lower, upper, ...FIRST_KEY }, "memory");
+    return page === notInMemory || page.keys.length > 0;
   }
 }
 

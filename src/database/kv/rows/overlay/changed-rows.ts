@@ -1,6 +1,7 @@
 // Finds the rows of a range that unapplied batches have changed. The index has no order, so scans ask the batches themselves.
 import type { ByteString } from "../../../../base/primitives/index";
 import {
+  DATABASE_SPACES,
   OperationReader,
   OperationTag,
   PAYLOAD_HEADER_BYTES,
@@ -79,6 +80,21 @@ export function earlyEnd(overlay: Overlay, lower: ByteString, upper: ByteString)
     if (rows >= MAX_ROWS_A_PAGE) return prefix + u32String((byte + 1) * 2 ** 24);
   }
   return undefined;
+}
+
+/** The physical databases whose rows unapplied batches write or delete. */
+export function changedDatabases(overlay: Overlay): Set<number> {
+  const databases = new Set<number>();
+  for (let i = 0; i < overlay.batchCount; i++) {
+    const { bytes, length, operationCount } = overlay.batchAt(i);
+    const reader = new OperationReader(bytes, PAYLOAD_HEADER_BYTES, length, operationCount);
+    while (reader.next()) {
+      const { keyStart, keyEnd } = reader;
+      if (keyEnd - keyStart > 4 && DATABASE_SPACES.includes(bytes[keyStart]!))
+        databases.add(bytes.readUInt32BE(keyStart + 1));
+    }
+  }
+  return databases;
 }
 
 /** Compares by char code, which is byte order for ByteStrings. */

@@ -77,6 +77,34 @@ test("after FLUSHALL, only the ranges that have rows are deleted", () => {
   expect(deletions).toHaveBeenCalledTimes(10);
 });
 
+test("a step looks through the unapplied writes once, however many databases were flushed", () => {
+  const node = new SweptNode();
+  node.ask("FLUSHALL");
+  node.client().send("SET unapplied 1");
+  node.endTurn();
+  const visits = jest.spyOn(node.evaluator.overlay, "batchAt");
+  node.scheduler.pass(100);
+  node.loadAll();
+  expect(node.sweeper.statistics.databasesTotal).toBe(16);
+  expect(visits.mock.calls.length).toBeLessThan(10);
+});
+
+test("a flushed database stays until its last writes are applied, and then all its rows go at once", () => {
+  const node = new SweptNode();
+  node.ask("SET a 1");
+  node.client().send(`HSET h f ${LONG}`, "FLUSHDB");
+  node.endTurn();
+  node.commitAll();
+  node.endTurn();
+  node.scheduler.pass(100);
+  node.loadAll();
+  expect(node.sweeper.statistics).toMatchObject({ passesTotal: 1, databasesTotal: 0 });
+  node.settle();
+  node.sweep(1);
+  expect(node.sweeper.statistics.databasesTotal).toBe(1);
+  expect(node.spaces).toEqual(EMPTY);
+});
+
 test("a flushed database is removed even if its rows are not in memory", () => {
   const node = new SweptNode({ hotRowsBytes: 0, isInMemory: () => false });
   node.ask("SET a 1", `HSET h f ${LONG}`, "FLUSHDB");
