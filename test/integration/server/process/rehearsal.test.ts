@@ -3,6 +3,8 @@ import { existsSync, readdirSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "../../../support/cluster/deadlines";
 import { ProcessCluster } from "../../../support/cluster/process-cluster";
+import { listeningPorts } from "../../../support/processes/listening-ports";
+import { RawConnection } from "../../../support/processes/raw-connection";
 
 let cluster: ProcessCluster;
 let flags: string[] = [];
@@ -59,6 +61,21 @@ test("a node serves during its rehearsal, and a stop deletes the scratch nodes",
   await cluster.stop(3);
   expect(existsSync(scratch())).toBe(false);
   expect(cluster.logOf(3)).not.toContain("the rehearsal has failed");
+});
+
+test("the scratch nodes serve no client without their password", async () => {
+  await restartWith("--rehearse", "yes");
+  const { pid, ports } = cluster.processOf(3);
+  await untilBegun();
+  // Each scratch node has a port for Redis, and one for the other nodes.
+  const others = () => listeningPorts(pid).filter((port) => !Object.values(ports).includes(port));
+  await until("a scratch port is missing", () => others().length === 6);
+  const replies = await Promise.all(
+    others().map((port) => RawConnection.exchange(port, "DBSIZE\r\n", "\r\n")),
+  );
+  expect(replies.filter((reply) => reply.startsWith("-NOAUTH"))).toHaveLength(3);
+  expect(replies.filter((reply) => reply.startsWith(":"))).toEqual([]);
+  await cluster.stop(3);
 });
 
 test("busy clients interrupt a rehearsal, which begins again when they have left", async () => {

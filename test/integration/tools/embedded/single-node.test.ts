@@ -1,5 +1,5 @@
 // `start()`: its ports, options, reset and errors.
-import { existsSync, readFileSync, readdirSync, readlinkSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { inspect } from "node:util";
 import type { Basalt, StartOptions } from "../../../../src/tools/embedded/entry";
@@ -7,6 +7,7 @@ import { start } from "../../../../src/tools/embedded/index";
 import { temporaryDirectory } from "../../../support/processes/basalt-process";
 import { dynamoDbAt } from "../../../support/processes/dynamodb-client";
 import { KvClient } from "../../../support/processes/kv-client";
+import { listeningPorts } from "../../../support/processes/listening-ports";
 import { RedisClient } from "../../../support/processes/redis-client";
 
 const directory = temporaryDirectory("embedded");
@@ -18,16 +19,6 @@ async function open(options?: StartOptions): Promise<[Basalt, RedisClient]> {
   const db = await start(options);
   started.push(db);
   return [db, await RedisClient.connect(db.connection.port)];
-}
-
-function listeningPorts(pid: number): number[] {
-  const files = readdirSync(`/proc/${pid}/fd`).map((name) => readlinkSync(`/proc/${pid}/fd/${name}`));
-  return ["/proc/net/tcp", "/proc/net/tcp6"]
-    .filter(existsSync)
-    .flatMap((table) => readFileSync(table, "utf8").split("\n"))
-    .map((line) => line.trim().split(/\s+/))
-    .filter((fields) => fields[3] === "0A" && files.includes(`socket:[${fields[9]}]`))
-    .map((fields) => parseInt(fields[1]!.split(":")[1]!, 16));
 }
 
 test("a server has two free ports, and leaves neither process nor folder", async () => {
