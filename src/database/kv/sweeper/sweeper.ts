@@ -177,7 +177,7 @@ export class Sweeper {
   private reclaim(garbage: Garbage): void {
     for (const prefix of garbage.orphans) this.checks.evaluate(() => this.deleteOrphans(prefix));
     if (garbage.databases.length === 0) return;
-    // These wait for a later pass. So storage alone knows the rows of the others, of which there can be thousands.
+    // A step can meet thousands of databases. Those with unapplied rows wait for a later pass, so storage has all rows of the others.
     const unapplied = changedDatabases(this.evaluator.overlay);
     for (const database of garbage.databases)
       if (!unapplied.has(database)) this.checks.evaluate(() => this.deleteDatabase(database));
