@@ -140,9 +140,12 @@ Napi::Value EngineObject::RestoreSnapshot(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** abandonSnapshot(group) */
+/** abandonSnapshot(load, group) */
 Napi::Value EngineObject::AbandonSnapshot(const Info& info) {
-  engine_->SubmitLoad([this, group = ToU32(info.Env(), info[0])] { engine_->received_snapshots().Abandon(group); });
+  engine_->SubmitLoad([this, load = ToU64(info.Env(), info[0]), group = ToU32(info.Env(), info[1])] {
+    engine_->received_snapshots().Abandon(group);
+    Answer(load, Success());
+  });
   return info.Env().Undefined();
 }
 

@@ -163,7 +163,7 @@ export interface NativeEngine {
     vote: number,
     commit: number,
   ): void;
-  abandonSnapshot(group: number): void;
+  abandonSnapshot(load: number, group: number): void;
   removeGroup(load: number, group: number): void;
   tables(): { readonly path: string; readonly bytes: number }[];
   checkTable(load: number, path: string): void;

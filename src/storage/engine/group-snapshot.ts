@@ -73,8 +73,8 @@ export interface GroupSnapshots {
 
   /**
    * Prepares to receive a snapshot, or continues an interrupted transfer, also one of an earlier process. Answers how
-   * many bytes of each file are already here. Drops the parts of any other snapshot of the same group. Errors:
-   * SNAPSHOT_FAILED.
+   * many bytes of each file are already here. Drops the parts of any other snapshot of the same group. Calls may overtake
+   * one another, so wait for the answers to all earlier ones on received files. Errors: SNAPSHOT_FAILED.
    */
   receive(description: SnapshotDescription, done: Outcome<readonly number[]>): void;
   /**
@@ -102,7 +102,7 @@ export interface GroupSnapshots {
    */
   restore(id: number, state: RestoredState, done: Outcome): void;
   /** Deletes what was received for the group, whether complete or not. */
-  abandon(group: number): void;
+  abandon(group: number, done: Outcome): void;
 }
 
 const APPLIED = Layout.of({ index: Layout.u64, term: Layout.u64, hlcMs: Layout.u48, hlcCounter: Layout.u16 });

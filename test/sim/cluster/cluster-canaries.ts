@@ -5,6 +5,7 @@ import { MessageType, jointCommitted } from "../../../src/raft/core/index";
 import { MemberLogs } from "../../../src/cluster/control/membership/member-logs";
 import { NOT_STARTED } from "../../../src/cluster/control/nodes/node-row";
 import { Release } from "../../../src/cluster/control/repair/release";
+import { PendingCalls } from "../../../src/raft/host/snapshots/pending-calls";
 import { u32String } from "../../../src/storage/engine/keys";
 import { Space } from "../../../src/storage/engine/row-kinds";
 import { inProcess, needing, replacing } from "../canary";
@@ -195,6 +196,9 @@ export const CLUSTER_CANARIES: readonly Canary[] = [
         for (const waiter of [...keyWaits["all"].keys()]) keyWaits.delete(waiter);
       });
     },
+  ),
+  replacing("a snapshot begins beside the last one", PendingCalls.prototype, "afterAll", (run: () => void) =>
+    run(),
   ),
   inProcess("a snapshot lacks a row", ({ storage }) => {
     const { groupSnapshots } = storage;

@@ -37,6 +37,8 @@ export class MemorySnapshots implements GroupSnapshots {
   private readonly begun = new Set<number>();
   /** Groups that are being replaced or removed. */
   private readonly changing = new Set<number>();
+  /** Calls that work on received files. */
+  private unanswered = 0;
 
   constructor(
     private readonly disk: MemoryDisk,
@@ -93,7 +95,8 @@ export class MemorySnapshots implements GroupSnapshots {
 
   receive(description: SnapshotDescription, done: (received: readonly number[] | BasaltError) => void): void {
     const { group, id } = description;
-    this.once(() => {
+    assert(this.unanswered === 0, "a snapshot is received after the answers to all earlier calls");
+    this.onReceived(() => {
       if (this.filesFail) return () => done(this.failure("written"));
       const present = this.disk.received.get(group);
       const snapshot = present?.description.id === id ? present : new ReceivedSnapshot(description);
@@ -112,7 +115,7 @@ export class MemorySnapshots implements GroupSnapshots {
     done: (failure: BasaltError | undefined) => void,
   ): void {
     const copy = Buffer.from(bytes);
-    this.once(() => {
+    this.onReceived(() => {
       const snapshot = this.receivedSnapshot(id);
       if (!snapshot) return () => done(unknownSnapshot());
       if (this.filesFail) return () => done(this.failure("written"));
@@ -122,7 +125,7 @@ export class MemorySnapshots implements GroupSnapshots {
   }
 
   verify(id: number, done: (failure: BasaltError | undefined) => void): void {
-    this.once(() => {
+    this.onReceived(() => {
       const snapshot = this.receivedSnapshot(id);
       if (!snapshot) return () => done(unknownSnapshot());
       const failure = this.filesFail ? this.failure("read") : snapshot.verify();
@@ -141,9 +144,12 @@ export class MemorySnapshots implements GroupSnapshots {
     this.change(group, { kind: "restore", applied, state: copy }, snapshot.contents, () => done(undefined));
   }
 
-  abandon(group: number): void {
+  abandon(group: number, done: (failure: undefined) => void): void {
     assert(!this.changing.has(group), "a snapshot is not abandoned while it is restored");
-    this.disk.received.delete(group);
+    this.onReceived(() => {
+      this.disk.received.delete(group);
+      return () => done(undefined);
+    });
   }
 
   remove(group: number, done: () => void): void {
@@ -177,6 +183,17 @@ export class MemorySnapshots implements GroupSnapshots {
       };
     };
     this.threads.run(steps.call(this));
+  }
+
+  private onReceived(step: () => () => void): void {
+    this.unanswered++;
+    this.once(() => {
+      const report = step();
+      return () => {
+        this.unanswered--;
+        report();
+      };
+    });
   }
 
   private once(step: () => () => void): void {

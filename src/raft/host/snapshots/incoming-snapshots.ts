@@ -13,6 +13,7 @@ import type { StoredConfiguration } from "../configuration-record";
 import { memberOn } from "../member-nodes";
 import { IncomingTransfer } from "./incoming-transfer";
 import type { IncomingScope, Offer } from "./incoming-transfer";
+import { PendingCalls } from "./pending-calls";
 import type { SnapshotEvent, SnapshotObserver } from "./snapshot-events";
 import type { SnapshotMessage } from "./snapshot-message";
 
@@ -51,6 +52,7 @@ export class IncomingSnapshots {
     const { storage, observer } = options;
     this.scope = {
       storage,
+      calls: new PendingCalls(),
       send: (to, message) => options.send(to, message),
       receiving: (transfer) => {
         if (transfer.missingBytes > 0) this.tell("receiving", transfer, transfer.missingBytes);
@@ -212,7 +214,10 @@ export class IncomingSnapshots {
 
   private deleteParts(group: number): void {
     this.parts.delete(group);
-    this.options.storage.groupSnapshots.abandon(group);
+    this.options.storage.groupSnapshots.abandon(
+      group,
+      this.scope.calls.counted(() => undefined),
+    );
   }
 
   private tell(kind: SnapshotEvent["kind"], got: IncomingTransfer, bytes: number, reason?: string): void {

@@ -11,6 +11,7 @@ import { BasaltError, reached } from "../../../base/primitives/index";
 import type { SnapshotDescription, Storage } from "../../../storage/engine/index";
 import type { NodeId, Term } from "../../core/index";
 import type { StoredConfiguration } from "../configuration-record";
+import type { PendingCalls } from "./pending-calls";
 import { FileLayout, NO_BYTES } from "./snapshot-message";
 import type { SnapshotMessage } from "./snapshot-message";
 
@@ -29,6 +30,7 @@ export interface Offer {
 
 export interface IncomingScope {
   readonly storage: Storage;
+  readonly calls: PendingCalls;
   send(to: NodeId, message: SnapshotMessage): void;
   /** The member may continue here. Called again after each interruption. */
   receiving(transfer: IncomingTransfer): void;
@@ -90,19 +92,23 @@ export class IncomingTransfer {
   private open(): void {
     this.phase = "opening";
     this.waiting.clear();
-    const { storage } = this.scope;
-    storage.groupSnapshots.receive(this.offer.description, (result) => {
-      if (this.isOver) return;
-      if (result instanceof BasaltError) return this.scope.failed(this, result.message);
-      this.lengths = [...result];
-      this.written = this.layout.firstMissing(this.lengths);
-      if (this.written > 0) reached("a snapshot continues after an interruption");
-      this.phase = "receiving";
-      this.scope.receiving(this);
-      this.answer();
-      if (this.missingBytes === 0) this.verify();
+    const { calls, storage } = this.scope;
+    calls.afterAll(() => {
+      if (!this.isOver) storage.groupSnapshots.receive(this.offer.description, calls.counted(this.opened));
     });
   }
+
+  private readonly opened = (result: readonly number[] | BasaltError): void => {
+    if (this.isOver) return;
+    if (result instanceof BasaltError) return this.scope.failed(this, result.message);
+    this.lengths = [...result];
+    this.written = this.layout.firstMissing(this.lengths);
+    if (this.written > 0) reached("a snapshot continues after an interruption");
+    this.phase = "receiving";
+    this.scope.receiving(this);
+    this.answer();
+    if (this.missingBytes === 0) this.verify();
+  };
 
   /** Tells the leader where to continue. */
   private answer(): void {
@@ -140,7 +146,7 @@ export class IncomingTransfer {
       place.file,
       place.offset,
       chunk.bytes,
-      (failure) => {
+      this.scope.calls.counted((failure) => {
         this.isWriting = false;
         if (this.isOver) return;
         if (failure !== undefined) return this.scope.failed(this, failure.message);
@@ -153,13 +159,13 @@ export class IncomingTransfer {
         this.answer();
         if (this.missingBytes === 0) this.verify();
         else this.write();
-      },
+      }),
     );
   }
 
   private verify(): void {
     this.phase = "verifying";
-    this.scope.storage.groupSnapshots.verify(this.id, (failure) => {
+    const verified = (failure: BasaltError | undefined): void => {
       if (this.isOver) return;
       if (failure === undefined) {
         this.phase = "complete";
@@ -170,6 +176,7 @@ export class IncomingTransfer {
       } else {
         this.scope.failed(this, failure.message);
       }
-    });
+    };
+    this.scope.storage.groupSnapshots.verify(this.id, this.scope.calls.counted(verified));
   }
 }

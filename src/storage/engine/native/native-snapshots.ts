@@ -74,8 +74,9 @@ export class NativeSnapshots implements GroupSnapshots {
     if (load !== undefined) this.engine.restoreSnapshot(load, id, state.configuration, term, vote, commit);
   }
 
-  abandon(group: number): void {
-    if (this.isOpen()) this.engine.abandonSnapshot(group);
+  abandon(group: number, done: Outcome): void {
+    const load = this.addOutcome(done);
+    if (load !== undefined) this.engine.abandonSnapshot(load, group);
   }
 
   remove(group: number, done: () => void): void {

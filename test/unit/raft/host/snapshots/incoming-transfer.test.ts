@@ -1,6 +1,7 @@
 // A member that receives a snapshot.
 import { SeededRandom } from "../../../../../src/base/primitives/index";
 import { IncomingTransfer } from "../../../../../src/raft/host/snapshots/incoming-transfer";
+import { PendingCalls } from "../../../../../src/raft/host/snapshots/pending-calls";
 import { MemoryDisk } from "../../../../sim/storage/memory-disk";
 import { MemoryStorage } from "../../../../sim/storage/memory-storage";
 
@@ -33,6 +34,7 @@ test("a snapshot arrives although many later chunks have overtaken the next one"
     0,
     {
       storage,
+      calls: new PendingCalls(),
       send: () => undefined,
       receiving: () => undefined,
       wrote: () => undefined,

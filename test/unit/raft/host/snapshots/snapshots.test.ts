@@ -238,6 +238,34 @@ test("a snapshot that was overtaken by newer log entries is not restored", () =>
   expect(member.disk.received.size).toBe(0);
 });
 
+test.each(["receive", "writeChunk", "verify", "abandon"] as const)(
+  "the next snapshot does not begin while storage is still at `%s` for the last one",
+  (method) => {
+    const { cluster, leader } = withLaggingMember();
+    cluster.heal();
+    const member = cluster.node(3);
+    const { groupSnapshots } = member.storage;
+    const call = groupSnapshots[method].bind(groupSnapshots) as (...given: unknown[]) => void;
+    let late: (() => void) | undefined;
+    jest.spyOn(groupSnapshots, method).mockImplementationOnce((...given: unknown[]) => {
+      late = () => call(...given);
+    });
+    if (method === "abandon")
+      jest
+        .spyOn(groupSnapshots, "verify")
+        .mockImplementationOnce((_, done) => done(snapshotError("SNAPSHOT_FAILED", "The disk fails.")));
+    cluster.pass(5 * TICK_MS);
+    leader.group.transferLeadership(2);
+    cluster.pass(ELECTION_MS);
+    const receive = jest.spyOn(groupSnapshots, "receive").mockClear();
+    cluster.pass(2 * STUCK_MS);
+    expect([receive.mock.calls.length, member.read("a0")]).toEqual([0, null]);
+    late!();
+    passUntil(cluster, () => member.read(`a${ROWS - 1}`) !== null);
+    expectRows(member, "a");
+  },
+);
+
 test("a member that is removed during the transfer deletes what it has received", () => {
   const { cluster, events, leader } = withLaggingMember();
   cluster.heal();

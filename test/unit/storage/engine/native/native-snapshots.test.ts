@@ -152,15 +152,14 @@ test("a released or abandoned snapshot is unknown", async () => {
   const node = open();
   const side = nativeSide(node.storage);
   await sendSnapshot(source.side, side, source.description, 100_000);
-  node.storage.groupSnapshots.abandon(GROUP);
+  await side.ask((done) => node.storage.groupSnapshots.abandon(GROUP, done));
   source.node.storage.groupSnapshots.release(id);
   const unknown = { code: "SNAPSHOT_UNKNOWN", retryable: true };
   const bytes = Buffer.from("x");
-  // Jobs start in order, but run in parallel.
-  await side.ask<void>((done) => node.storage.releaseMemory(done));
   await expect(
     side.ask((done) => node.storage.groupSnapshots.writeChunk(id, 0, 0, bytes, done)),
   ).resolves.toMatchObject(unknown);
+  // Jobs start in order, but run in parallel.
   await source.side.ask<void>((done) => source.node.storage.releaseMemory(done));
   await expect(
     source.side.ask((done) => source.node.storage.groupSnapshots.readChunk(id, 0, 0, 10, done)),
