@@ -4,7 +4,14 @@ export type { EvaluatorLimits, GroupTransactions } from "./evaluator-options";
 export { EvaluatorStatistics } from "./evaluator-statistics";
 export { ELEMENT_MAX_BYTES } from "./session/row-writes";
 export { GroupSession } from "./session";
-export { PART_NAME, lastLogged, readPendingOperations, readPendingPart } from "./rounds/round-rows";
+export { endWithoutEffects } from "./rounds/round-entry";
+export {
+  PART_NAME,
+  hasLogged,
+  lastLogged,
+  readPendingOperations,
+  readPendingPart,
+} from "./rounds/round-rows";
 export type { PartName } from "./rounds/round-rows";
 export type { PartAnswer, RoundServices } from "./rounds/round-services";
 export type { KeyEvents, Session } from "./session";

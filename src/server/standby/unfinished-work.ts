@@ -4,6 +4,7 @@ import {
   OWNERSHIP_ROW,
   decodeOwnership,
   encodeOwnership,
+  endWithoutEffects,
   PART_NAME,
   lastLogged,
   readPendingOperations,
@@ -100,7 +101,10 @@ export class UnfinishedWork {
     return writes;
   }
 
-  /** Before a promotion: takes back what the recovery of transactions and moves cannot do a second time. */
+  /**
+   * Before a promotion: takes back what the recovery of transactions and moves cannot do a second time. It also ends the rounds, whose effects
+   * are shown if they have happened. Their recovery would write the rows that name the primary's nodes, too.
+   */
   undoneForRecovery(): Writes {
     const writes: Writes = new Map();
     const { happened } = this.records.unended();
@@ -108,7 +112,12 @@ export class UnfinishedWork {
       const earlier = EARLIER_DATABASES.read(this.storage, group);
       const isUnended = happened.some((each) => each.group === group && each.name === earlier?.transaction);
       const owners = this.ownershipOf(group);
+      const part = readPendingPart(this.storage, group);
       addWrite(writes, group, (session) => {
+        if (part !== undefined) {
+          const { operations, count } = endWithoutEffects(part);
+          session.bulk.append(operations, count);
+        }
         if (isUnended && earlier!.row === "") session.delete(DATABASES_ROW);
         else if (isUnended) session.put(DATABASES_ROW, earlier!.row);
         session.delete(EARLIER_DATABASES.key);

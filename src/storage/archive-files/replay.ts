@@ -27,10 +27,12 @@ export interface Operations {
 /** Pages that are on their way to the apply thread while the next one is read. */
 const PAGES_IN_FLIGHT = 8;
 
-/** Replays one group after the other: `replay`, and then `finish`. */
+/** Replays one group after the other: `replay`, and then `finish`. `amend` returns to a finished one. */
 export class Replay implements StorageListener {
   private group = 0;
   private last = { index: 0, term: 0 };
+  private readonly finished = new Map<number, { index: number; term: number }>();
+  private lastBatches = 0;
   private batchEnds = new BatchEnds(0);
   private lastMs = 0;
   private reached: LogPoint = { index: 0, ms: 0 };
@@ -69,7 +71,7 @@ export class Replay implements StorageListener {
     // A new term drops the fragments of a batch that the moment has cut.
     const [index, term] = [this.last.index + 1, this.last.term + 1];
     const payload = Buffer.concat([Buffer.alloc(PAYLOAD_HEADER_BYTES), operations]);
-    const time = { hlcMs: moment.ms + 1, hlcCounter: 0 };
+    const time = { hlcMs: moment.ms + 1, hlcCounter: this.lastBatches++ };
     putPayloadHeader(payload, 0, {
       flags: 0,
       term,
@@ -87,6 +89,14 @@ export class Replay implements StorageListener {
     batch.configuration(this.group, configurationAt(index));
     const ticket = storage.submitLog(batch);
     await this.until(() => this.progress.ticket >= ticket);
+    this.finished.set(this.group, this.last);
+  }
+
+  /** Finishes a group once more. */
+  amend(group: number, operations: Operations): Promise<void> {
+    this.last = this.finished.get(group)!;
+    this.turnTo(group);
+    return this.finish(operations);
   }
 
   logSynced(ticket: number): void {
@@ -124,10 +134,14 @@ export class Replay implements StorageListener {
       const state = { configuration: configurationAt(index), hardState: { term, vote: 0, commit: index } };
       await this.unlessFailed(outcomeOf((done) => storage.groupSnapshots.restore(id, state, done)));
     }
-    this.group = group;
-    this.batchEnds = new BatchEnds(this.last.index);
     this.lastMs = base?.lastMs ?? 0;
     this.reached = { index: this.last.index, ms: this.lastMs };
+    this.turnTo(group);
+  }
+
+  private turnTo(group: number): void {
+    this.group = group;
+    this.batchEnds = new BatchEnds(this.last.index);
     this.progress = { ...this.progress, applied: this.last.index, persisted: this.last.index };
   }
 

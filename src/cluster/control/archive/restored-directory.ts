@@ -7,7 +7,13 @@ import type { Destination, LogPoint } from "../../../storage/archive-files/index
 import { prefixEnd } from "../../../base/primitives/index";
 import type { ByteString } from "../../../base/primitives/index";
 import { encodeConfiguration } from "../../../raft/host/index";
-import { FIRST_GROUP } from "../../../database/routing/index";
+import {
+  endWithoutEffects,
+  hasLogged,
+  readPendingOperations,
+  readPendingPart,
+} from "../../../database/kv/index";
+import { FIRST_CATALOG, FIRST_GROUP, presentGroups } from "../../../database/routing/index";
 import { MetaField, OperationTag, USER_ROWS, metaKey } from "../../../storage/engine/index";
 import type { Storage } from "../../../storage/engine/index";
 import { ALL_CHANGE_ROWS, changeKey, encodeChange, rowsOfCatalog } from "../catalog/catalog-rows";
@@ -56,23 +62,33 @@ export async function restoreDirectory(restore: DirectoryRestore): Promise<numbe
     configurationAt: (index) => encodeConfiguration({ state: members, index }),
   });
   const { standbyRow, isScratch } = restore;
-  const first = await replay.replay(FIRST_GROUP);
+  const build = async (group: number, deleted: readonly ByteString[]): Promise<void> => {
+    const reached = await replay.replay(group);
+    const position = standbyRow === undefined ? [] : [put(standbyRow(group, reached))];
+    await replay.finish(chunkOf([...deleted.map(deletion), ...position]));
+  };
+  await build(FIRST_GROUP, [...OF_OLD_CLUSTER, ALL_CHANGE_ROWS]);
+  const groups = presentGroups(storedCatalog(storage) ?? FIRST_CATALOG);
+  for (const group of groups) if (group !== FIRST_GROUP) await build(group, OF_OLD_CLUSTER);
+  if (standbyRow !== undefined) return groups.length;
+  for (const group of groups) await endRound(replay, storage, group);
   const users = isScratch ? [...USER_ROWS.inFirstGroup, metaKey(MetaField.balancer)] : [];
-  const own =
-    standbyRow === undefined
-      ? [...unplacedRows(storage), ...reopeningRows(storage)]
-      : [standbyRow(FIRST_GROUP, first)];
-  await replay.finish(
-    chunkOf([...[...OF_OLD_CLUSTER, ...users, ALL_CHANGE_ROWS].map(deletion), ...own.map(put)]),
-  );
-  const others =
-    storedCatalog(storage)?.groups.filter(({ id, isRemoved }) => id !== FIRST_GROUP && !isRemoved) ?? [];
-  for (const { id } of others) {
-    const reached = await replay.replay(id);
-    const position = standbyRow === undefined ? [] : [put(standbyRow(id, reached))];
-    await replay.finish(chunkOf([...OF_OLD_CLUSTER.map(deletion), ...position]));
-  }
-  return 1 + others.length;
+  const own = [...unplacedRows(storage), ...reopeningRows(storage)];
+  await replay.amend(FIRST_GROUP, chunkOf([...[...users, ALL_CHANGE_ROWS].map(deletion), ...own.map(put)]));
+  return groups.length;
+}
+
+/** The first start would end a pending round, too. But its effects may name the old members. */
+async function endRound(replay: Replay, storage: Storage, group: number): Promise<void> {
+  const part = readPendingPart(storage, group);
+  if (part === undefined) return;
+  const batches = [endWithoutEffects(part), chunkOf(OF_OLD_CLUSTER.map(deletion))];
+  if (part.partners.every((partner) => hasLogged(storage, partner)))
+    batches.unshift({ operations: readPendingOperations(storage, group, part), count: part.operationCount });
+  await replay.amend(group, {
+    operations: Buffer.concat(batches.map(({ operations }) => operations)),
+    count: batches.reduce((sum, { count }) => sum + count, 0),
+  });
 }
 
 /** A change of the catalog, after which its groups follow the members of group 1. Delete the earlier changes first. */

@@ -1,4 +1,5 @@
 // The batch that carries a group's part of a round to the log, or the end of a round, or an end and the next part.
+import { PAYLOAD_HEADER_BYTES } from "../../../storage/engine/index";
 import { Batch } from "../batches/batch";
 import { headRow, pieceKey } from "./round-rows";
 import type { PartName, PendingPart } from "./round-rows";
@@ -40,6 +41,18 @@ export function entryOf(ended: Part | undefined, next: Part | undefined): Batch 
       next.operations.subarray(number * PIECE_BYTES, (number + 1) * PIECE_BYTES),
     );
   return entry;
+}
+
+/** The operations that end a part, without its effects. */
+export function endWithoutEffects(part: PendingPart): {
+  readonly operations: Buffer;
+  readonly count: number;
+} {
+  const entry = entryOf({ ...part, operations: Buffer.alloc(0), operationCount: 0 }, undefined);
+  return {
+    operations: entry.bytes.subarray(PAYLOAD_HEADER_BYTES, entry.length),
+    count: entry.operationCount,
+  };
 }
 
 function putEndedHead(entry: Batch, { groups, leaderEpoch, sequence }: Part): void {
