@@ -317,6 +317,8 @@ export class TransactionAttempt {
   private prepare(clock: HlcTime, byGroup: ReadonlyMap<number, readonly Effect[]>): void {
     if (this.hasLostWatchedKey()) return;
     for (const group of byGroup.keys()) this.groups.add(group);
+    // Two swaps of databases may cancel each other, and then no group would answer.
+    if (this.groups.size === 0) return this.committed(0);
     const locks = this.hasAllKeys ? [LOCK_ALL_KEYS] : [];
     this.decision = new Decision(this.scope, this.attempt, this.groups, {
       committed: (index) => this.committed(index),

@@ -127,6 +127,15 @@ export function spanningCases(A: string, B: string, C: string): SpanningCases {
       ["EVAL", "return redis.call('GET', ARGV[1])", 2, A, B, C],
       ["EVAL", "return redis.error_reply('NO ' .. redis.call('INCR', KEYS[1]))", 2, A, B],
     ],
+    "swaps that cancel each other": [
+      ["SET", A, 1],
+      ["MULTI"],
+      ["SWAPDB", 0, 1],
+      ["SWAPDB", 1, 0],
+      ["EXEC"],
+      ["SWAPDB", 1, 1],
+      ["GET", A],
+    ],
     "whole databases": [
       ["SET", A, 1],
       ["SET", B, 1],
