@@ -182,11 +182,12 @@ export class Execution {
 
   /**
    * The batch that the reply must wait for, to share the fate of the client's earlier commands. With one group, a kept command does so at their gate.
-   * A forwarded pipeline is repeated from its first lost command on.
+   * A command that begins to wait has no gate. A forwarded pipeline is repeated from its first lost command on.
    */
   behindEarlier(evaluator: Evaluator, sequence: number): number {
-    const { args, caller, placement } = this.client;
-    if (!caller.mayForward || (placement.only !== undefined && !isTooLongToKeep(args))) return sequence;
+    const { args, awaited, caller, placement } = this.client;
+    if (!caller.mayForward) return sequence;
+    if (placement.only !== undefined && awaited === undefined && !isTooLongToKeep(args)) return sequence;
     return this.order.batchFor(evaluator, sequence);
   }
 

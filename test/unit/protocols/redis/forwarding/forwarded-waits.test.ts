@@ -111,3 +111,18 @@ test("a command has still waited when it runs again because its reply was lost w
     expect.stringMatching(/^NOGROUP No such key/),
   ]);
 });
+
+test("a command has not begun to wait if the write before it is lost with the leadership", () => {
+  const cluster = new RedisCluster();
+  cluster.lead(1);
+  const waiter = cluster.connect(1);
+  cluster.hosts.isolate(1);
+  waiter.sendAll(["SET", "first", "1"], ["BLPOP", "list", "0"]);
+  cluster.pass(3 * ELECTION_MS);
+  // This happens before the SET, and so before the BLPOP.
+  const other = cluster.connect(2);
+  expect([other.call("SET", "list", "text"), other.call("GET", "first")]).toEqual(["OK", null]);
+  cluster.hosts.heal();
+  cluster.pass(2 * ELECTION_MS);
+  expect(waiter.taken()).toEqual(["OK", expect.stringMatching(/^WRONGTYPE/)]);
+});
