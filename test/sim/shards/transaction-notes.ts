@@ -84,7 +84,9 @@ export class TransactionNotes {
         this.operations.get(name)!.order = { ...this.newOrder(0), wrote: message.kind === "prepare" };
         clock!.noteTimes(clock!.times);
       }
-      if (message.kind === "commit" || message.kind === "confirm") this.decide(message.attempt);
+      // If a write is confirmed, it was refused before its evaluation. Its notes are those of an earlier attempt.
+      const isRead = message.kind === "confirm" && this.operations.get(name)?.order?.wrote !== true;
+      if (message.kind === "commit" || isRead) this.decide(message.attempt);
       request(node, group, message, (outcome) => {
         if (outcome.kind === "rows" && outcome.replies?.length) clock?.times.set(group, outcome.clock.ms);
         done(outcome);
