@@ -1,6 +1,8 @@
 // One disk of three gets stuck or slow, in every way. The other nodes go on, and their clients get no error.
 import { problemsOf } from "../../../src/cluster/control/index";
+import { MessageType } from "../../../src/raft/core/index";
 import { STALLS } from "../cluster/nodes/storage-threads";
+import { around } from "../hooks";
 import { ScriptedCluster } from "./scripted-cluster";
 
 const SLOW = "node 1 has a disk that is much slower than the others";
@@ -71,6 +73,21 @@ test("a stuck node that is elected for its log makes way once another node has t
   for (const node of world.nodes) world.startLater(node, 0);
   await world.runFor(9000);
   expect(cluster.leaderOf(2)?.node.nodeId).toBe(3);
+});
+
+test("a stuck node that has led in vain lets a node with a wrong clock try", async () => {
+  const { cluster, world, keys, pace } = await start();
+  world.nodes[2]!.crash("kill");
+  await cluster.send(2, `SET ${keys[1]} 1`);
+  pace.stuck = STALLS["the data's files"];
+  // Node 3 could only catch up by a snapshot, which node 1 cannot send.
+  around(cluster.process(1).host["outbox"], "collect", (collect, group, message) => {
+    if (message.to !== 3 || message.type !== MessageType.app) collect(group, message);
+  });
+  world.nodes[1]!.clock.offsetMs = 1000;
+  world.startLater(world.nodes[2]!, 0);
+  await world.runFor(15_000);
+  expect([2, 3]).toContain(cluster.leaderOf(2)?.node.nodeId);
 });
 
 test("a write does not wait for its leader's sync", async () => {

@@ -14,7 +14,9 @@ import { VotePromise } from "./promise";
 
 /** If no other node was elected for this many election timeouts, perhaps none can be. For example, only this one has the whole log. */
 const TIMEOUTS_BEFORE_UNFIT_LEADER = 6;
-/** Its slow disk or wrong clock is then disregarded for this many. */
+/** If it has then served nobody, it waits longer the next time. So another unfit node gets its turn. */
+const TIMEOUTS_AFTER_VAIN_LEAD = 9;
+/** Its slow disk or wrong clock is disregarded for this many. */
 const TIMEOUTS_OF_UNFIT_LEADER = 20;
 /** If it leads but serves nobody, as with stuck files of data, that time passes faster. By then the others have its log. */
 const IDLE_LEADER_PACE = 5;
@@ -31,6 +33,7 @@ export class Candidacy {
   private leaderlessTicks = 0;
   private skippedTicks = 0;
   private disregardedTicks = 0;
+  private hasLedInVain = false;
 
   constructor(
     private readonly surroundings: GroupSurroundings,
@@ -90,11 +93,13 @@ export class Candidacy {
     const isUnfit = this.standsBack || (this.clockIsOff && time.isKnown);
     const isLeaderless = isUnfit && !node.isLeader && !this.promise.isHeld;
     this.leaderlessTicks = isLeaderless ? this.leaderlessTicks + 1 : 0;
-    if (this.leaderlessTicks > TIMEOUTS_BEFORE_UNFIT_LEADER * timing.electionTicks)
+    const timeouts = this.hasLedInVain ? TIMEOUTS_AFTER_VAIN_LEAD : TIMEOUTS_BEFORE_UNFIT_LEADER;
+    if (this.leaderlessTicks > timeouts * timing.electionTicks)
       this.disregardedTicks = TIMEOUTS_OF_UNFIT_LEADER * timing.electionTicks;
     else if (this.disregardedTicks > 0) {
       // With slow syncs, a new leader needs long for its first entry.
       const isIdle = node.isLeader && !serves && slowDisks.electionStretch === 1;
+      this.hasLedInVain = isIdle;
       this.disregardedTicks = Math.max(0, this.disregardedTicks - (isIdle ? IDLE_LEADER_PACE : 1));
     }
   }
