@@ -21,7 +21,7 @@ export interface StandbyProgress {
   readonly positions: ReadonlyMap<number, Position>;
 }
 
-const NEW_HISTORY = "The archive has begun a new history.";
+export const NEW_HISTORY = "The archive has begun a new history.";
 const OUT_OF_WINDOW = "The standby has fallen out of the archive's window.";
 const GAP = "The archive's window has a gap.";
 

@@ -17,7 +17,7 @@ import type { Logger } from "../../base/observability/index";
 import type { Answer } from "../../cluster/peers/index";
 import { ArchiveWatch, POLL_MS } from "./archive-watch";
 import type { Reading } from "./archive-watch";
-import { breakInStore, nextGoal } from "./goals";
+import { NEW_HISTORY, breakInStore, nextGoal } from "./goals";
 import type { Break, Goal } from "./goals";
 import { MergedLogs } from "./merged-logs";
 import { ARCHIVE_STOPPED, Promotion, SWITCH_TEXTS } from "./promotion";
@@ -340,7 +340,10 @@ export class Standby implements StandbyControl {
     try {
       return await this.advance(window, goal, isWanted);
     } catch (error) {
-      if (!(error instanceof BasaltError) || error.code !== "ARCHIVE_MISSING") throw error;
+      if (!(error instanceof BasaltError)) throw error;
+      // A primary that was put back cannot notice that if the store has lost all files.
+      if (error.code === "ARCHIVE_FORKED") return { reason: NEW_HISTORY };
+      if (error.code !== "ARCHIVE_MISSING") throw error;
       this.logs.follow([], this.groups.positions);
       const found = await breakInStore(this.options.files, window, this.groups, goal);
       if (found === undefined) throw error;

@@ -30,6 +30,7 @@ export class ChainReader {
     private chain: Chain,
     private readonly findChain: () => Promise<Chain>,
     private readonly aheadBytes?: number,
+    private readonly point?: LogPoint,
   ) {}
 
   static async open(destination: Destination, shard: number): Promise<ChainReader> {
@@ -46,7 +47,7 @@ export class ChainReader {
   ): Promise<AsyncGenerator<readonly StoredEntry[], void, void>> {
     const destination = { ...source, moment: { ms: Infinity, counter: 0 } };
     const find = (): Promise<Chain> => wholeChain(destination, shard, point);
-    return new ChainReader(destination, await find(), find, aheadBytes).entriesAfter(point.index);
+    return new ChainReader(destination, await find(), find, aheadBytes, point).entriesAfter(point.index);
   }
 
   get base(): ShardFile | undefined {
@@ -82,7 +83,7 @@ export class ChainReader {
       const end = rest.findIndex(({ lastMs }) => lastMs > moment.ms);
       const wanted = end < 0 ? rest : rest.slice(0, end + 1);
       try {
-        const opened = readAhead(wanted, (each) => pagesOf(files, each, times), this.aheadBytes);
+        const opened = readAhead(wanted, (each) => pagesOf(files, each, times, this.point), this.aheadBytes);
         for await (const [file, pages] of opened) {
           if (file.first > reached + 1)
             throw holeError(files, shard, { first: reached + 1, last: file.first - 1, fromMs: 0 });
@@ -127,15 +128,10 @@ async function wholeChain(
       after === undefined
         ? holesIn(chain, { ...span, fromMs: moment.ms, toMs: moment.ms })
         : chain.holes.filter(({ first, last }) => last > after.index && first <= lastIndex);
-    if (hole === undefined) return after === undefined ? chain : continuing(chain, after);
+    if (hole === undefined) return chain;
     if (isProof)
       throw holeError(files, shard, { ...hole, first: Math.max(hole.first, (after?.index ?? 0) + 1) });
   }
-}
-
-/** The reader then checks that the files have the same entry at this point. */
-function continuing(chain: Chain, { index, ms }: LogPoint): Chain {
-  return ms === 0 ? chain : { ...chain, times: new Map([...chain.times, [index, ms]]) };
 }
 
 function isAfter(time: Moment | undefined, { ms, counter }: Moment): boolean {

@@ -1,12 +1,13 @@
 // Segments are pieces of a shard's committed log. After a change of leaders they may overlap, which does no harm: within a history, a
 // committed entry is the same everywhere.
-import { ByteReader, putU32, putU64 } from "../../base/primitives/index";
+import { BasaltError, ByteReader, putU32, putU64 } from "../../base/primitives/index";
 import { EntryKind, readPayloadHeader } from "../engine/index";
 import type { StoredEntry } from "../engine/index";
 import type { ArchiveFiles } from "./archive-files";
 import { areSameTime } from "./chains";
 import { fileName } from "./file-names";
 import type { ShardFile } from "./file-names";
+import type { LogPoint } from "./window";
 
 /** A timestamp of a hybrid clock. A restore keeps the entries up to such a moment. */
 export interface Moment {
@@ -70,11 +71,12 @@ export class Segment {
   }
 }
 
-/** The entries of one segment, in pages. `times` are those of its chain. */
+/** The entries of one segment, in pages. `times` are those of its chain. If the file contradicts a reader's own `point`, the error is ARCHIVE_FORKED. */
 export async function* pagesOf(
   files: ArchiveFiles,
   file: ShardFile,
   times: ReadonlyMap<number, number> = new Map(),
+  point?: LogPoint,
 ): AsyncGenerator<StoredEntry[], void, void> {
   let index = file.first;
   let lastMs = file.link?.previousMs ?? 0;
@@ -83,6 +85,11 @@ export async function* pagesOf(
       throw files.damaged(
         file.name,
         `it is from another history than the file beside it, at entry ${index - 1}`,
+      );
+    if (point?.index === index - 1 && !areSameTime(lastMs, point.ms))
+      throw new BasaltError(
+        "ARCHIVE_FORKED",
+        `${files.pathOf(file.name)} continues another log than the one that was read.`,
       );
   };
   checkTime();

@@ -37,6 +37,30 @@ scripted("a crash at the end of a promotion does not take the moment back", asyn
   ]);
 });
 
+scripted(
+  "a standby starts again if the store is emptied, and an old directory overtakes it",
+  async (regions) => {
+    const { primary } = regions;
+    const write = async (prefix: string, count: number): Promise<void> => {
+      for (let at = 0; at < count; at++) await primary.send("SET", `${prefix}${at}`, "1");
+    };
+    const { lone, link } = await regions.addStandby();
+    const old = primary.disk.copy();
+    await write("lost", 10);
+    await regions.until(async () => (await lone.send("DBSIZE")) === 10);
+    link.mood = "away";
+    primary.losePower();
+    primary.disk = old;
+    regions.objects.clear();
+    await regions.startPrimary();
+    await write("new", 300);
+    await regions.pause(60_000);
+    link.mood = "well";
+    await regions.until(async () => (await lone.send("DBSIZE")) === 300);
+    expect(await lone.send("KEYS", "lost*")).toEqual([]);
+  },
+);
+
 scripted("the last write before the primary's clock goes back keeps its delay", async (regions) => {
   const { primary } = regions;
   await regions.pause(70_000);

@@ -108,7 +108,7 @@ test("a log with another time at the position is refused", async () => {
   await log.upload(BATCH, BATCH);
   await log.upload(BATCH);
   for (const index of [1, 2])
-    await expect(log.read(after({ index, ms: 15 }))).rejects.toThrow(/another history/);
+    await expect(log.read(after({ index, ms: 15 }))).rejects.toThrow(/continues another log/);
 });
 
 test("a missing file matters only after the position", async () => {
