@@ -29,8 +29,8 @@ const MAX_SHARING = 1024;
 
 interface OptimisticRead {
   readonly place: number;
-  /** The latest time that a group has told. */
-  nowMs: number;
+  /** The latest timestamp that a group has told. In a new era, its time may be earlier than that of another group. */
+  stampMs: number;
   /** The number of its commands that have no reply yet. */
   left: number;
   isQueuing?: boolean;
@@ -131,14 +131,14 @@ export class TransactionNotes {
     around(router, "request", (request, node, group, message, done) => {
       const current = beginning;
       request(node, group, message, (outcome) => {
-        if (outcome.kind === "headers") current.nowMs = Math.max(current.nowMs, timeInEra(outcome.clock.ms));
+        if (outcome.kind === "headers") current.stampMs = Math.max(current.stampMs, outcome.clock.ms);
         done(outcome);
       });
     });
     around(optimisticReads, "read", (read, commands, done, round) => {
       const current = {
         place: this.order.next(),
-        nowMs: 0,
+        stampMs: 0,
         left: (commands as Division)["destinations"].length,
       };
       beginning = current;
@@ -215,7 +215,7 @@ export class TransactionNotes {
     if (answering !== undefined && /^(MULTI|EXEC)$/.test(operation.words[0]!))
       answering.isQueuing = operation.words[0] === "MULTI";
     if (answering !== undefined && answering.left > 0 && !answering.isQueuing) {
-      operation.nowMs = answering.nowMs;
+      operation.nowMs = timeInEra(answering.stampMs);
       operation.order = this.newOrder(answering.place);
       answering.left -= operation.transaction?.queued.length ?? 1;
     }
