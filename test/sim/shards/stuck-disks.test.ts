@@ -75,19 +75,31 @@ test("a stuck node that is elected for its log makes way once another node has t
   expect(cluster.leaderOf(2)?.node.nodeId).toBe(3);
 });
 
-test("a stuck node that has led in vain lets a node with a wrong clock try", async () => {
-  const { cluster, world, keys, pace } = await start();
-  world.nodes[2]!.crash("kill");
-  await cluster.send(2, `SET ${keys[1]} 1`);
-  pace.stuck = STALLS["the data's files"];
-  // Node 3 could only catch up by a snapshot, which node 1 cannot send.
-  around(cluster.process(1).host["outbox"], "collect", (collect, group, message) => {
-    if (message.to !== 3 || message.type !== MessageType.app) collect(group, message);
-  });
-  world.nodes[1]!.clock.offsetMs = 1000;
-  world.startLater(world.nodes[2]!, 0);
-  await world.runFor(15_000);
-  expect([2, 3]).toContain(cluster.leaderOf(2)?.node.nodeId);
+test("a stuck node that has led in vain lets a node with a wrong clock try, also with swapped roles", async () => {
+  const { cluster, world, keys } = await start();
+  for (const [stuck, wrong] of [
+    [1, 2],
+    [2, 1],
+  ] as const) {
+    const [{ pace }, { clock }] = [world.nodes[stuck - 1]!, world.nodes[wrong - 1]!];
+    world.nodes[2]!.crash("kill");
+    await cluster.send(2, `SET ${keys[1]} 1`);
+    pace.stuck = STALLS["the data's files"];
+    // Node 3 could only catch up by a snapshot, which the stuck node cannot send.
+    around(cluster.process(stuck).host["outbox"], "collect", (collect, group, message) => {
+      if (message.to !== 3 || message.type !== MessageType.app || clock.offsetMs === 0)
+        collect(group, message);
+    });
+    clock.offsetMs = 1000;
+    world.startLater(world.nodes[2]!, 0);
+    await world.runFor(15_000);
+    expect([wrong, 3]).toContain(cluster.leaderOf(2)?.node.nodeId);
+    pace.stuck = [];
+    clock.offsetMs = 0;
+    await world.runFor(30_000);
+    cluster.leaderOf(2)!.group.transferLeadership(wrong);
+    await world.runFor(500);
+  }
 });
 
 test("a write does not wait for its leader's sync", async () => {

@@ -14,7 +14,7 @@ import { VotePromise } from "./promise";
 
 /** If no other node was elected for this many election timeouts, perhaps none can be. For example, only this one has the whole log. */
 const TIMEOUTS_BEFORE_UNFIT_LEADER = 6;
-/** If it has then served nobody, it waits longer the next time. So another unfit node gets its turn. */
+/** If it has then served nobody, it waits longer while its disk stays slow. So another unfit node gets its turn. */
 const TIMEOUTS_AFTER_VAIN_LEAD = 9;
 /** Its slow disk or wrong clock is disregarded for this many. */
 const TIMEOUTS_OF_UNFIT_LEADER = 20;
@@ -67,6 +67,7 @@ export class Candidacy {
     this.countLeaderless(serves);
     const mayStandBack = !this.isLastResort;
     this.isSlow = slowDisks.isSlow(this.node.id);
+    if (!this.isSlow) this.hasLedInVain = false;
     this.standsBack = mayStandBack && slowDisks.shouldNotLead(this.node.id, this.configuration);
     // A known time does not follow a wrong clock, so such a leader is better than none.
     const isOff = !time.isKnown || (mayStandBack && clocks.isOff(this.configuration));
