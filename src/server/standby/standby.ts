@@ -341,10 +341,10 @@ export class Standby implements StandbyControl {
       return await this.advance(window, goal, isWanted);
     } catch (error) {
       if (!(error instanceof BasaltError)) throw error;
+      this.logs.follow([], this.groups.positions);
       // A primary that was put back cannot notice that if the store has lost all files.
       if (error.code === "ARCHIVE_FORKED") return { reason: NEW_HISTORY };
       if (error.code !== "ARCHIVE_MISSING") throw error;
-      this.logs.follow([], this.groups.positions);
       const found = await breakInStore(this.options.files, window, this.groups, goal);
       if (found === undefined) throw error;
       return found;

@@ -1,7 +1,7 @@
 // Builds the data directory of a lone node from an archive.
 //
 // The entries of all groups up to one timestamp are a state that a crash could have left (README.md says why). So the first start recovers
-// transactions and moves as usual. Only the old members must go: a last batch in each group deletes the rows that name them.
+// transactions and moves as usual. Only the old members must go: further batches end the pending rounds, and delete the rows that name them.
 import { Replay } from "../../../storage/archive-files/index";
 import type { Destination, LogPoint } from "../../../storage/archive-files/index";
 import { prefixEnd } from "../../../base/primitives/index";
