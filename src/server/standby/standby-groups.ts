@@ -111,8 +111,6 @@ export class StandbyGroups implements StandbyProgress {
         this.replicaOf(group).evaluator.hlc.observe(last.moment.ms, last.moment.counter);
       await this.log(writes);
       await this.complete(times);
-      if (changed.some(([, { batches }]) => batches.some((rows) => rows.changesCatalog)))
-        await this.followCatalog();
     });
   }
 
@@ -182,6 +180,8 @@ export class StandbyGroups implements StandbyProgress {
     await this.log(this.unfinished.ofRounds());
     await this.log(this.unfinished.ofTransactionsAndMoves());
     this.show(times);
+    // The step's own rows may have changed it, or those of a round or a transaction that is shown ahead of its end.
+    if (!this.options.catalog.isCurrent) await this.followCatalog();
   }
 
   private show({ momentMs, closedMs }: StepTimes): void {

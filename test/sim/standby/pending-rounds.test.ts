@@ -63,3 +63,18 @@ test("so does a restore", async () => {
   const destination = { files, window, span: window.spans.at(-1)!, moment: { ms, counter: 0xffff } };
   await inRestored(destination, 60_000, expectOwnCluster);
 });
+
+test("a standby that stays within a round follows its catalog, and goes on later", () =>
+  LoneRegions.run(3, async (regions) => {
+    await regions.pause(70_000);
+    const { lone, running } = await regions.addStandby(60_000);
+    const standby = running!.standby!;
+    standby["wishedMs"] = await momentInRound(regions);
+    await regions.primary.send("DEL", "key");
+    await regions.pause(70_000);
+    expect(readPendingPart(standby["groups"]["options"].storage, 1)).toBeDefined();
+    expect(await lone.send("KEYS", "*")).toEqual(["key"]);
+    expect(standby["groups"].groups).toEqual([1, 2, 3, 4]);
+    standby["wishedMs"] = undefined;
+    await regions.until(async () => (await lone.send("DBSIZE")) === 0);
+  }));
