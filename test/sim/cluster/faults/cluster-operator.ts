@@ -11,6 +11,7 @@ import type { BasaltError } from "../../../../src/base/primitives/index";
 import { LOG_ENDS } from "../../../../src/cluster/control/nodes/log-ends";
 import type { LogEnd } from "../../../../src/cluster/control/nodes/log-ends";
 import { presentGroups } from "../../../../src/database/routing/index";
+import { decodeConfiguration } from "../../../../src/raft/host/configuration-record";
 import { MetaField, metaKey, u32String } from "../../../../src/storage/engine/index";
 import { MemoryDisk } from "../../storage/memory-disk";
 import type { ClusterNode } from "../nodes/cluster-node";
@@ -218,8 +219,12 @@ export class ClusterOperator extends Actor {
     const survives = (id: number): boolean => {
       const leading = replicasOf(id).find(({ group }) => group.status.leading)?.group;
       const { voters = [], votersOutgoing = [] } = leading?.configuration ?? {};
-      const hasSynced = (voter: number): boolean =>
-        (nodes[voter - 1]!.disk.syncedLogs.get(id)?.lastIndex ?? 0) >= (this.safeIndexes.get(id) ?? 1);
+      const hasSynced = (voter: number): boolean => {
+        const log = nodes[voter - 1]!.disk.syncedLogs.get(id);
+        if (log?.configuration === undefined || log.lastIndex < (this.safeIndexes.get(id) ?? 1)) return false;
+        // Until it knows that the third voter's promotion is committed, it needs both others.
+        return decodeConfiguration(log.configuration).state.voters.length >= MIN_VOTERS;
+      };
       return (
         voters.length >= MIN_VOTERS &&
         (votersOutgoing.length || MIN_VOTERS) >= MIN_VOTERS &&
