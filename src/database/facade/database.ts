@@ -129,7 +129,13 @@ export class Database {
     );
     const broadcasts = new Broadcasts(options.network?.forwarder.calls, scheduler);
     this.broadcasts = broadcasts;
-    this.confirmations = new Confirmations(nodeId, broadcasts, scheduler, new CatchUp(options, this));
+    this.confirmations = new Confirmations(
+      nodeId,
+      broadcasts,
+      scheduler,
+      options.random,
+      new CatchUp(options, this),
+    );
     const missedChanges = new MissedChanges(clock, this);
     this.sharedSettings = new SharedSettings({
       ...options,

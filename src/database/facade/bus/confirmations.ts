@@ -6,9 +6,9 @@
 //
 // Messages to a node arrive in order, so its answer covers everything that was sent before. All commands of a turn share a round. A node
 // without a connection is not waited for. Neither is one that has stayed silent for a second, until it answers again. It is asked
-// every second, because its question may have been lost.
+// every second, because its question may have been lost. Each process counts from a random number, because it may get the answers to an earlier one.
 import { TurnBatch } from "../../../base/primitives/index";
-import type { Scheduler } from "../../../base/primitives/index";
+import type { Scheduler, SeededRandom } from "../../../base/primitives/index";
 import { awaitVerdict, isReleased } from "../../kv/index";
 import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../kv/index";
 import type { Broadcasts } from "./broadcasts";
@@ -28,7 +28,7 @@ export class Confirmations {
   /** Waiters for the round that begins at the end of this turn. */
   private readonly next: TurnBatch<() => void>;
   private readonly open: Round[] = [];
-  private lastRound = 0;
+  private lastRound: number;
   /** The last round that each node has confirmed. */
   private readonly confirmed = new Map<number, number>();
   private readonly silent = new Set<number>();
@@ -39,8 +39,10 @@ export class Confirmations {
     private readonly self: number,
     private readonly broadcasts: Broadcasts,
     private readonly scheduler: Scheduler,
+    random: SeededRandom,
     readonly catchUp: CatchUp,
   ) {
+    this.lastRound = random.next32() * 2 ** 16;
     // Other messages of the turn leave in the earlier phases.
     this.next = new TurnBatch(scheduler, "send", (waiters) => this.beginRound(waiters));
   }
@@ -89,6 +91,7 @@ export class Confirmations {
   }
 
   answered(node: number, round: number): void {
+    if (round > this.lastRound) return;
     this.confirmed.set(node, Math.max(round, this.confirmed.get(node) ?? 0));
     this.silent.delete(node);
     this.endRounds();

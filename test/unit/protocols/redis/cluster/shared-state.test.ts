@@ -102,6 +102,19 @@ describe("the reply waits until all nodes know the change", () => {
     expect(client.taken()).toEqual([expect.not.stringMatching(/^(ERR|UNKNOWN|TRYAGAIN)/)]);
   });
 
+  test.each([1, 5000, 2 ** 50])("an answer to round %i of an earlier process does not count", (number) => {
+    const cluster = newCluster();
+    const client = cluster.connect(1);
+    const arrive = delayMessages(cluster, 3);
+    client.send("ACL", "SETUSER", "anna", "on");
+    cluster.pass(5 * TICK_MS);
+    cluster.node(1).server.database.receive(encodeBusMessage({ kind: "confirmed", node: 3, number }));
+    cluster.pass(TICK_MS);
+    expect(client.taken()).toEqual([]);
+    arrive();
+    expect(client.taken()).toEqual(["OK"]);
+  });
+
   test("but a silent node delays only the first reply, by a second", () => {
     const cluster = newCluster();
     const client = cluster.connect(2);
