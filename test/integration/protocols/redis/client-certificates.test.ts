@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Redis } from "ioredis";
+import { eventually } from "../../../support/cluster/deadlines";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../../../support/processes/basalt-process";
 import { makeAuthority } from "../../../support/processes/authority";
 
@@ -92,8 +93,12 @@ test("by default it logs nobody in; health, the metric and the log show that it 
   const ends = [...metrics.matchAll(/^basalt_certificate_expiry_timestamp_seconds\S+ (\d+)/gm)];
   expect(ends.map(([, end]) => Math.round((Number(end) - Date.now() / 1000) / 86_400))).toEqual([10, 100]);
   const words = [ENTRY, "nodes", "health", "--address", `127.0.0.1:${server.ports["grpc"]}`];
-  const { stdout } = await promisify(execFile)(process.execPath, words);
-  expect(stdout).toContain("DEGRADED: node 1 has a certificate that expires soon");
+  // Health is made from the reports of the nodes, and the last one may be older than the port.
+  const health = await eventually(30_000, "health shows no trouble", async () => {
+    const { stdout } = await promisify(execFile)(process.execPath, words);
+    return stdout.includes("DEGRADED") ? stdout : undefined;
+  });
+  expect(health).toContain("DEGRADED: node 1 has a certificate that expires soon");
 });
 
 test("the option needs an authority", async () => {
