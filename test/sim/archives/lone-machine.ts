@@ -21,6 +21,17 @@ import { MemoryDisk } from "../storage/memory-disk";
 const FAST_DISK = { writeMs: 0.05, syncMs: 0.3, applyMs: 0.05, loadMs: 0.1, slowMs: 0, stuck: [] };
 const RECOVERY_MS = 60_000;
 
+/** The nodes of clusters count their processes from 1. */
+const FIRST_PROCESS = 1_000_000;
+const lastProcesses = new WeakMap<Agenda, number>();
+
+/** Real numbers are random. A machine inherits transactions and receipts from other nodes 1, so it must not repeat their numbers. */
+function nextProcessNumber(agenda: Agenda): number {
+  const number = (lastProcesses.get(agenda) ?? FIRST_PROCESS) + 1;
+  lastProcesses.set(agenda, number);
+  return number;
+}
+
 export interface LoneSettings {
   readonly shards?: number;
   readonly keepEntries?: number;
@@ -47,7 +58,6 @@ export class LoneMachine {
   private basis: ProcessBasis | undefined;
   protected readonly pool = new OutputBlockPool();
   private readonly clients = new Set<LoneClient>();
-  private processes = 0;
 
   constructor(
     private readonly agenda: Agenda,
@@ -79,7 +89,7 @@ export class LoneMachine {
       {
         ...parts,
         random: this.random.fork(),
-        processNumber: ++this.processes,
+        processNumber: nextProcessNumber(this.agenda),
         disk: { storage, level, start },
         network: undefined,
         standby,
