@@ -13,6 +13,8 @@ import { participantOf } from "./transaction-notes";
 
 /** Ten seconds, on a clock that may run fast. */
 const LEADERLESS_MS = 9000;
+/** Long enough for a coordinator that has missed an answer, and too short to delay the end of a run. */
+const CALM_MEMORY_MS = 1000;
 
 export class OutcomeChecks {
   /** The faults have stopped, and no client waits for a reply. No run waits for that minute then. */
@@ -61,6 +63,8 @@ export class OutcomeChecks {
         this.isOver ||= faults.isCalm && clients.allAnswered;
         // An audit runs transactions, and a balancer may move a leader even at rest.
         if (this.world.isAuditing) return rememberMs;
+        // A switch to a standby locks all groups twice. With many groups, it would almost never get every answer.
+        if (faults.isCalm && this.world.standby?.isStoppingWrites === true) return CALM_MEMORY_MS;
         return swarm.has("forgetful-homes") || this.isOver ? 0 : rememberMs;
       };
       Object.defineProperty(recovery, "rememberMs", { get });

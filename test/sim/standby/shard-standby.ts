@@ -36,6 +36,7 @@ const AS_IT_IS = { staysPut: true, untilMs: 0, atLeastMs: 0, isForced: true };
 
 export class ShardStandby {
   readonly figures: Record<string, number> = {};
+  isStoppingWrites = false;
   private readonly surroundings: WatchSurroundings;
   private readonly watched: WatchedStandby;
   private readonly stopped: StoppedWrites | undefined;
@@ -200,7 +201,9 @@ export class ShardStandby {
     const { cluster } = watched.machine.running!.standby!.status;
     await this.world.agenda.sleep(random.between(500, 3500));
     world.note("writes are being stopped");
+    this.isStoppingWrites = true;
     const stop = await stopped.stop(cluster);
+    this.isStoppingWrites = false;
     world.note(`writes are stopped at ${stop.momentMs}`);
     await stopped.handOver(stop.attempt, await this.ticketFor(stop));
     world.note("the primary has handed over");
