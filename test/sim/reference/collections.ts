@@ -45,11 +45,12 @@ function removeAll(fields: Fields, names: readonly string[]): string {
 
 /** Stores the union of several values under `to`. The scores of a member are added. In a plain set, each is 1. */
 function unite(draft: Draft, type: "set" | "zset", to: string, keys: readonly string[]): string {
-  const sources = keys.map((key) => draft.get(key));
   const fits = (source: Value): boolean => source.type === type || (type === "zset" && source.type === "set");
-  if (sources.some((source) => source !== undefined && !fits(source))) return WRONG_TYPE;
   const fields: Fields = new Map();
-  for (const source of sources) {
+  for (const key of keys) {
+    const source = draft.get(key);
+    // The later keys are not read, so they stay even if they have expired.
+    if (source !== undefined && !fits(source)) return WRONG_TYPE;
     for (const [member, score] of fieldsOf(source)) {
       const sum = Number(fields.get(member) ?? 0) + Number(source?.type === "set" ? 1 : score);
       fields.set(member, type === "set" ? "" : scoreText(sum));
