@@ -109,7 +109,7 @@ export class NodeShards {
     this.rounds = new RoundQuestions({
       ...shared,
       calls: this.calls,
-      siteOf: (group) => this.groups.of(group) ?? this.placement.all.find((site) => site.group === group),
+      siteOf: (group) => this.sites.all.find((site) => site.group === group),
       isRemoved: (group) => transactions.removed.has(group) || this.bans.emptyGroups.includes(group),
     });
     this.memory = new NodeMemory({

@@ -27,6 +27,7 @@ export const ROUND_SERVICE: PeerService<PartName | undefined, PartAnswer | undef
 
 export interface RoundQuestionsOptions extends Pick<Surroundings, "logger" | "scheduler"> {
   readonly calls: PeerCalls;
+  /** Not the node's own replica: one that has left its group names an old leader for good. */
   readonly siteOf: (group: number) => Site | undefined;
   readonly isRemoved: (group: number) => boolean;
 }
