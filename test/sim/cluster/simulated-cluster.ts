@@ -27,6 +27,7 @@ const HOUR_MS = 3_600_000;
 /** A cluster as its clients see it. The worlds of recoveries and of lost volumes offer this, too. */
 export interface Stage extends Pick<SimulatedCluster, "agenda" | "runFor" | "runUntil"> {
   readonly nodes: readonly Target[];
+  readonly network?: Pick<Network, "cut" | "heal">;
 }
 
 /** A feature's clients, operators and checks. */

@@ -11,6 +11,8 @@ import { RoamingClients } from "./local-client";
 const KEYS = Array.from({ length: 16 }, (_, at) => `doc:${at}`);
 const SEARCHERS = 3;
 const MAX_PAUSE_MS = 150;
+/** Shorter than an election timeout. */
+const CUT_MS = 400;
 const CREATE = ["FT.CREATE", "docs", "PREFIX", "1", "doc:", "SCHEMA", "n", "NUMERIC"];
 /** The sort key comes from the index, and the field from the hash. */
 export const SEARCH = [
@@ -71,13 +73,32 @@ export class ShardSearches extends RoamingClients {
     const found = this.check((await this.ask(SEARCH))[0] as Reply[], this.acknowledged);
     for (const [at, key] of KEYS.entries())
       assert((found.get(key) ?? 0) === Number(values[at]), `a search finds ${key} as it is stored`);
-    for (const node of this.world.nodes) {
-      const ofCopies = ([, reply]: readonly Reply[]): unknown => this.check(reply as Reply[], found);
-      await this.world.runFor(MAX_PAUSE_MS);
-      this.send([["READONLY"], SEARCH], ofCopies, node);
-      await this.world.runUntil("a node searches its own copies", () => this.hasEnded);
-    }
+    await this.leaveBehind(this.random.pick(this.world.nodes));
+    for (const node of this.random.shuffle([...this.world.nodes])) await this.searchLedBy(node);
     await this.ask(["FT.DROPINDEX", "docs", "DD"]);
+  }
+
+  /** The node misses writes, and gets snapshots if the logs are short. Under faults, an index seldom lives long enough for that. */
+  private async leaveBehind(node: Target): Promise<void> {
+    const { agenda, network, nodes } = this.world;
+    const others = nodes.filter((other) => other !== node);
+    for (const { nodeId } of others) network?.cut(nodeId, node.nodeId);
+    for (const [at, key] of KEYS.entries())
+      agenda.after(10 * at, () => this.write(key, () => this.write(key, () => undefined)));
+    await this.world.runFor(CUT_MS);
+    for (const { nodeId } of others) network?.heal(nodeId, node.nodeId);
+    await this.world.runFor(2 * CUT_MS);
+  }
+
+  /** Only leaders answer, so nothing else shows the index of a follower. */
+  private async searchLedBy({ nodeId }: Target): Promise<void> {
+    for (const { process } of this.world.nodes)
+      process?.life.post(0, () => {
+        for (const { raft } of process.assembled.shards.groups.all) raft.transferLeadership(nodeId);
+      });
+    await this.world.runFor(MAX_PAUSE_MS);
+    this.search(() => undefined);
+    await this.world.runUntil(`the indexes of node ${nodeId} are searched`, () => this.hasEnded);
   }
 
   private write(key: string, next: () => void): void {
