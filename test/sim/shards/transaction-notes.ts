@@ -46,6 +46,7 @@ export class TransactionNotes {
   /** For attempts that the coordinator does not evaluate, until their second round: the time of each group's evaluation. */
   private readonly clocks = new Map<string, { times: Map<number, number>; noteTimes: NoteTimes }>();
   private readonly abortedAttempts = new Set<string>();
+  private readonly committed = new WeakSet<Operation>();
   private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
   private readonly running = new WeakMap<ClusterProcess, Set<TransactionCommand>>();
   /** The read that is being answered. */
@@ -172,6 +173,8 @@ export class TransactionNotes {
         return run(command, done, earlier);
       const [operation, ...followers] = shared.get(command) ?? [operationOf(process, command)];
       assert(operation !== undefined, "a transaction has a command");
+      // A command that runs again after its commit has found no data, but has had effects, such as deleting an expired key.
+      if (this.committed.delete(operation)) this.keepFirstWait(operation, true);
       const noteTimes =
         command instanceof SpanningCommand ? undefined : timesOf(command, [operation, ...followers]);
       starting = { operation, noteTimes };
@@ -182,7 +185,7 @@ export class TransactionNotes {
         if (end === "waiting" || end === "leaderless") this.keepFirstWait(operation, end === "waiting");
         if ((shared.has(command) && end !== "committed" && end !== "unknown") || wasNotAdmitted(command)) {
           for (const each of [operation, ...followers]) forgetNotes(each);
-        }
+        } else if (end === "committed" && command instanceof SpanningCommand) this.committed.add(operation);
         done(end);
       };
       const transaction = run(command, ended, earlier);
