@@ -10,11 +10,10 @@ import type { FullNode } from "../../protocol-wiring/index";
 import { defaultMemory, memoryShares } from "./memory-budget";
 import { MemoryGovernor } from "./memory-governor";
 
+/** The flag stays set, because it belongs to all threads, and a search thread may be about to use it. */
 function loadCollector(): () => void {
   setFlagsFromString("--expose-gc");
-  const collector = runInNewContext("gc") as () => void;
-  setFlagsFromString("--no-expose-gc");
-  return collector;
+  return runInNewContext("gc") as () => void;
 }
 
 export function governorOf(

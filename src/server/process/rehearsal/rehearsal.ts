@@ -2,7 +2,6 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import { residentMemory } from "../../../base/observability/index";
 import { errorText } from "../../../base/primitives/index";
 import type { FullNode } from "../../protocol-wiring/index";
@@ -10,12 +9,11 @@ import { openFilesLimit } from "../descriptor-limit";
 import { defaultMemory } from "../memory/memory-budget";
 import { readDisk } from "../real-node";
 import type { Surroundings } from "../real-node";
+import { inlineLess } from "./less-inlining";
 import { Pace } from "./pace";
 
 /** Clients that come at once should not meet the start of a rehearsal. The pause doubles each time that clients interrupt one. */
 const FIRST_CALM_SECONDS = 2;
-/** With the limits of `scripts/node`, V8 would need over twice the time for the code of a cluster (perf-reports/latency.md). A node that is never calm gains, too. */
-const LESS_INLINING = ["--max-inlined-bytecode-size=200", "--max-inlined-bytecode-size-cumulative=450"];
 const NEEDED_MEMORY_BYTES = 128 * 2 ** 20;
 const NEEDED_OPEN_FILES = 4096;
 const NEEDED_DISK_BYTES = 2 * 2 ** 30;
@@ -36,7 +34,7 @@ export async function rehearse(
     const hasCrashed = existsSync(directory);
     await rm(directory, { recursive: true, force: true });
     if (config.rehearse === "no") return;
-    for (const flag of LESS_INLINING) setFlagsFromString(flag);
+    inlineLess();
     if (hasCrashed)
       return logger.info("this node does not rehearse, because its last process ended during a rehearsal");
     const pace = new Pace(node, stopping);
