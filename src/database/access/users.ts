@@ -28,6 +28,7 @@ export class Users {
   private readonly ofDefault: User;
   /** The value of `requirepass` that the default user has. */
   private password: ByteString;
+  private beforeFirstChange: ReadonlyMap<ByteString, ByteString> | undefined;
 
   constructor(
     commands: readonly TableCommand[],
@@ -91,14 +92,16 @@ export class Users {
     return encodeUser(guarded);
   }
 
-  /** The rows that these users would have. */
+  /** The rows that these users would have. Whoever finds none stored must not see a first change, because that may still be lost. */
   readonly unstored = (): ReadonlyMap<ByteString, ByteString> =>
+    (this.version === "" ? undefined : this.beforeFirstChange) ??
     new Map(this.all.map(({ name, rules }) => [name, encodeUser(rules)]));
 
   /** Returns false if an earlier change is missing here. Then nothing has changed. */
   take({ previous, version, rows }: UserChanges): boolean {
     if (previous !== this.version) return false;
     if (previous === "") {
+      this.beforeFirstChange = this.unstored();
       this.takeAll(version, rows);
       return true;
     }
