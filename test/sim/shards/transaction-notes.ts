@@ -45,6 +45,8 @@ export class TransactionNotes {
   private readonly operations = new Map<string, Operation>();
   /** For attempts that the coordinator does not evaluate, until their second round: the time of each group's evaluation. */
   private readonly clocks = new Map<string, { times: Map<number, number>; noteTimes: NoteTimes }>();
+  /** By the names of an attempt and of a key: the time of the key's group when a WATCH read it. */
+  private readonly watchedAt = new Map<string, number>();
   private readonly abortedAttempts = new Set<string>();
   private readonly committed = new WeakSet<Operation>();
   private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
@@ -90,6 +92,9 @@ export class TransactionNotes {
       if (message.kind === "commit" || isRead) this.decide(message.attempt);
       request(node, group, message, (outcome) => {
         if (outcome.kind === "rows" && outcome.replies?.length) clock?.times.set(group, outcome.clock.ms);
+        if (outcome.kind === "rows" && message.kind === "read" && message.isWatch)
+          for (const { userKey } of message.keys)
+            this.watchedAt.set(`${name} ${userKey}`, timeInEra(outcome.clock.ms));
         done(outcome);
       });
     });
@@ -236,7 +241,9 @@ export class TransactionNotes {
           link.running.nowMs = nowMs;
           // WATCH deletes only keys that have expired by the clock of their own group.
           link.running.nowMsOf = (key) =>
-            rows["rows"].get(headerKey(link.database, key))?.value === null ? nowMs : 0;
+            rows["rows"].get(headerKey(link.database, key))?.value === null
+              ? (this.watchedAt.get(`${nameOf(attempt["attempt"])} ${key}`) ?? nowMs)
+              : 0;
           link.running.order = this.newOrder(this.order.next());
         }
         done();
