@@ -12,7 +12,9 @@ let launcher: string[] = [];
 
 const scratch = () => join(cluster.directoryOf(3), "rehearsal");
 const until = (problem: string, isSo: () => boolean) =>
-  eventually(100_000, problem, () => isSo() || undefined);
+  eventually(100_000, problem, () => isSo() || undefined).catch((error: Error) => {
+    throw new Error(`${error.message}. The log of node 3:\n${cluster.processOf(3).output}`);
+  });
 const untilLogged = (text: RegExp) =>
   until(`the log lacks ${text}`, () => text.test(cluster.processOf(3).output));
 const untilBegun = () => until("there is no scratch node", () => existsSync(join(scratch(), "3", "data")));
