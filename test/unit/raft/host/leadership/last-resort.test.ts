@@ -1,0 +1,42 @@
+// A node with a wrong clock leads after all if its group finds no other leader.
+import { Candidacy } from "../../../../../src/raft/host/leadership/candidacy";
+
+const ELECTION_TICKS = 10;
+
+/** Its clock is at the limit: the verdict changes with each measurement. Returns the first election timeout in which it may lead anyway. */
+function lastResortIn(
+  timeouts: number,
+  whileFit: (candidacy: Candidacy, node: { isLeader: boolean }) => void,
+) {
+  let isOff = true;
+  const node = { id: 1, isLeader: false, allowCampaigns: () => undefined };
+  const surroundings = {
+    timing: { electionTicks: ELECTION_TICKS },
+    time: { isKnown: true },
+    clock: { monotonicMs: () => 0 },
+    clocks: { isOff: () => isOff },
+    slowDisks: { isSlow: () => false, shouldNotLead: () => false, electionStretch: 1 },
+  };
+  const candidacy = new Candidacy(
+    surroundings as never,
+    node as never,
+    { configuration: {} } as never,
+    undefined,
+  );
+  for (let timeout = 1; timeout <= timeouts; timeout++) {
+    isOff = timeout % 4 !== 0;
+    if (!isOff) whileFit(candidacy, node);
+    for (let tick = 0; tick < ELECTION_TICKS; tick++) candidacy.tick(false);
+    node.isLeader = false;
+    if (candidacy.isLastResort) return timeout;
+  }
+  return undefined;
+}
+
+test("moments in which it seems fit, and leads without serving, do not restart its wait", () => {
+  expect(lastResortIn(40, (_, node) => Object.assign(node, { isLeader: true }))).toBeLessThan(10);
+});
+
+test("another leader does", () => {
+  expect(lastResortIn(40, (candidacy) => candidacy.heardLeader())).toBeUndefined();
+});
