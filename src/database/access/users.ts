@@ -92,7 +92,7 @@ export class Users {
     return encodeUser(guarded);
   }
 
-  /** The rows that these users would have. Whoever finds none stored must not see a first change, because that may still be lost. */
+  /** The rows that these users would have. They leave out the first change, which may still be lost while no user is stored. */
   readonly unstored = (): ReadonlyMap<ByteString, ByteString> =>
     (this.version === "" ? undefined : this.beforeFirstChange) ??
     new Map(this.all.map(({ name, rules }) => [name, encodeUser(rules)]));

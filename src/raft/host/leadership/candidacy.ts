@@ -92,7 +92,7 @@ export class Candidacy {
     const { node } = this;
     const { slowDisks, time, timing } = this.surroundings;
     const isUnfit = this.standsBack || (this.clockIsOff && time.isKnown);
-    // A clock at the limit seems right now and then. If the node is elected then, and resigns at once, its wait goes on.
+    // A clock whose error is near the limit sometimes passes as right. If the node is elected then, and resigns at once, its wait goes on.
     if (serves || this.promise.isHeld || this.isLastResort) this.leaderlessTicks = 0;
     else if (isUnfit && !node.isLeader) this.leaderlessTicks++;
     const timeouts = this.hasLedInVain ? TIMEOUTS_AFTER_VAIN_LEAD : TIMEOUTS_BEFORE_UNFIT_LEADER;
