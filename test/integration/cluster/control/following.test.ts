@@ -22,7 +22,16 @@ async function untilLedBy(cluster: ProcessCluster, node: number): Promise<void> 
   });
 }
 
-/** Sends the commands as a pipeline, again and again, until the node leads all shards. */
+/** A balancer that has just moved with shard 1 needs some reports to be sure, so the load must go on meanwhile. */
+async function untilExplained(cluster: ProcessCluster, node: number): Promise<void> {
+  const reason = `shards 1, 2, 3: node ${node} is to lead them, because their requests arrive there`;
+  await eventually(SOON_MS, `the balancer does not say "${reason}"`, async () => {
+    await pause(500);
+    return (await cluster.administer("balancer", "status")).includes(reason) ? true : undefined;
+  });
+}
+
+/** Sends the commands as a pipeline, again and again, until the node leads all shards for that reason. */
 async function drawLeaders(cluster: ProcessCluster, node: number, commands: string[][]): Promise<void> {
   const client = await cluster.connect(node);
   const replies = new Set<unknown>();
@@ -34,9 +43,11 @@ async function drawLeaders(cluster: ProcessCluster, node: number, commands: stri
   };
   await Promise.all([
     send(),
-    untilLedBy(cluster, node).finally(() => {
-      isLed = true;
-    }),
+    untilLedBy(cluster, node)
+      .then(() => untilExplained(cluster, node))
+      .finally(() => {
+        isLed = true;
+      }),
   ]);
   await client.close();
   expect([...replies]).toEqual(["OK"]);
@@ -49,9 +60,6 @@ test("leaders follow pipelines, transactions and a pin, and no client gets an er
       cluster,
       2,
       KEYS.map((key) => ["SET", key, "1"]),
-    );
-    expect(await cluster.administer("balancer", "status")).toMatch(
-      /shards 1.*3: node 2 is to lead them, because their requests arrive there/,
     );
     await drawLeaders(cluster, 3, [["MSET", ...KEYS]]);
 
