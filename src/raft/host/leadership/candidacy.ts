@@ -31,6 +31,7 @@ export class Candidacy {
   /** It should leave the leadership to another node for that reason. */
   standsBack = false;
   private leaderlessTicks = 0;
+  private servedTicks = 0;
   private skippedTicks = 0;
   private disregardedTicks = 0;
   private hasLedInVain = false;
@@ -92,8 +93,10 @@ export class Candidacy {
     const { node } = this;
     const { slowDisks, time, timing } = this.surroundings;
     const isUnfit = this.standsBack || (this.clockIsOff && time.isKnown);
-    // A clock whose error is near the limit sometimes passes as right. If the node is elected then, and resigns at once, its wait goes on.
-    if (serves || this.promise.isHeld || this.isLastResort) this.leaderlessTicks = 0;
+    // A clock whose error is near the limit sometimes passes as right. If the node is elected then, and resigns soon, its wait goes on.
+    this.servedTicks = serves && !isUnfit ? this.servedTicks + 1 : 0;
+    if (this.servedTicks > timing.electionTicks || this.promise.isHeld || this.isLastResort)
+      this.leaderlessTicks = 0;
     else if (isUnfit && !node.isLeader) this.leaderlessTicks++;
     const timeouts = this.hasLedInVain ? TIMEOUTS_AFTER_VAIN_LEAD : TIMEOUTS_BEFORE_UNFIT_LEADER;
     if (this.leaderlessTicks > timeouts * timing.electionTicks)

@@ -37,6 +37,20 @@ test("moments in which it seems fit, and leads without serving, do not restart i
   expect(lastResortIn(40, (_, node) => Object.assign(node, { isLeader: true }))).toBeLessThan(10);
 });
 
-test("another leader does", () => {
+/** It leads and serves for some ticks. */
+const serving = (ticks: number) => (candidacy: Candidacy, node: { isLeader: boolean }) => {
+  node.isLeader = true;
+  for (let tick = 0; tick < ticks; tick++) candidacy.tick(true);
+};
+
+test("nor do a few ticks of service", () => {
+  expect(lastResortIn(40, serving(3))).toBeLessThan(10);
+});
+
+test("a longer service does", () => {
+  expect(lastResortIn(40, serving(2 * ELECTION_TICKS))).toBeUndefined();
+});
+
+test("so does another leader", () => {
   expect(lastResortIn(40, (candidacy) => candidacy.heardLeader())).toBeUndefined();
 });
