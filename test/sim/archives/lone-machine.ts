@@ -183,7 +183,7 @@ export class LoneMachine {
 export async function inRestored<T>(
   destination: Destination,
   offsetMs: number,
-  read: (machine: LoneMachine, agenda: Agenda) => Promise<T>,
+  read: (machine: LoneMachine, agenda: Agenda, reportedShards: number) => Promise<T>,
 ): Promise<T> {
   const agenda = new Agenda();
   const machine = new LoneMachine(agenda, new SeededRandom(destination.moment.ms));
@@ -192,9 +192,14 @@ export async function inRestored<T>(
   tick();
   return agenda.run("a restored node serves all its keys", RECOVERY_MS, async () => {
     const { storage } = machine.open();
-    await restoreDirectory({ ...destination, storage, isScratch: false, read: () => undefined });
+    const shards = await restoreDirectory({
+      ...destination,
+      storage,
+      isScratch: false,
+      read: () => undefined,
+    });
     machine.losePower();
     await machine.start();
-    return read(machine, agenda);
+    return read(machine, agenda, shards);
   });
 }

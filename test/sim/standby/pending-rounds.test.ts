@@ -61,7 +61,10 @@ test("so does a restore", async () => {
   const files = new ArchiveFiles(new MemoryObjects(objects, () => Promise.resolve()), "/archive");
   const { window } = await existingWindow(files);
   const destination = { files, window, span: window.spans.at(-1)!, moment: { ms, counter: 0xffff } };
-  await inRestored(destination, 60_000, expectOwnCluster);
+  await inRestored(destination, 60_000, async (machine, _, reportedShards) => {
+    await expectOwnCluster(machine);
+    expect(reportedShards).toBe(4);
+  });
 });
 
 test("a standby that stays within a round follows its catalog, and goes on later", () =>

@@ -68,14 +68,16 @@ export async function restoreDirectory(restore: DirectoryRestore): Promise<numbe
     await replay.finish(chunkOf([...deleted.map(deletion), ...position]));
   };
   await build(FIRST_GROUP, [...OF_OLD_CLUSTER, ALL_CHANGE_ROWS]);
-  const groups = presentGroups(storedCatalog(storage) ?? FIRST_CATALOG);
+  const storedGroups = (): readonly number[] => presentGroups(storedCatalog(storage) ?? FIRST_CATALOG);
+  const groups = storedGroups();
   for (const group of groups) if (group !== FIRST_GROUP) await build(group, OF_OLD_CLUSTER);
   if (standbyRow !== undefined) return groups.length;
   for (const group of groups) await endRound(replay, storage, group);
   const users = isScratch ? [...USER_ROWS.inFirstGroup, metaKey(MetaField.balancer)] : [];
   const own = [...unplacedRows(storage), ...reopeningRows(storage)];
   await replay.amend(FIRST_GROUP, chunkOf([...[...users, ALL_CHANGE_ROWS].map(deletion), ...own.map(put)]));
-  return groups.length;
+  // A round may have changed the catalog.
+  return storedGroups().length;
 }
 
 /** The first start would end a pending round, too. But its effects may name the old members. */
