@@ -33,6 +33,12 @@ test("the failure of the balancer's own node enters the history, and its setting
     expect(await cluster.administer("nodes", "list")).toMatch(
       /^2 +127\S+ +rack2 +\d+ % of .* 3 +1 +\d+ % +up$/m,
     );
+    await until<BalancerStatus>(
+      cluster,
+      "balancer status",
+      "the balancer still holds back",
+      ({ obstacles }) => obstacles.length === 0,
+    );
     expect(await cluster.administer("balancer", "status")).toMatch(
       /is on, and runs on node \d.\nIt has nothing to do/,
     );
