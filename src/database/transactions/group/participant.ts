@@ -137,6 +137,8 @@ export class Participant implements TransactionParticipant, GroupTransactions {
           notLeader,
         );
       case "finish":
+        if (request.isCommitted && this.recovery.isFarAhead(request.clock))
+          return this.serve({ kind: "commit", attempt, time: request.time }, done);
         return this.whenCertain(attempt, () => this.finish(request, done), notLeader);
       case "state":
         return writes.whenFree(() => this.tellState(attempt, done), notLeader);

@@ -12,6 +12,7 @@
 import { rarely, reached } from "../../../base/primitives/index";
 import type { Clock, Scheduler } from "../../../base/primitives/index";
 import { FIRST_TIME, laterIfAny } from "../../kv/index";
+import type { HlcTime } from "../../kv/index";
 import { NO_GROUP } from "../../routing/index";
 import type { CommittedTransaction, GroupRecords, PreparedTransaction } from "./group-records";
 import type { GroupWrites } from "./group-writes";
@@ -139,8 +140,9 @@ export class Recovery {
     const clock = this.writes.evaluator.hlc.read();
     this.forgetIfKnown(transaction);
     for (const group of [...unfinished]) {
-      this.request(group, { kind: "finish", attempt, isCommitted: true, time, clock }, ({ kind }) => {
-        if (kind === "done" && unfinished.delete(group)) this.forgetIfKnown(transaction);
+      this.request(group, { kind: "finish", attempt, isCommitted: true, time, clock }, (answer) => {
+        if (answer.kind !== "done" || this.isFarAhead(answer.clock)) return;
+        if (unfinished.delete(group)) this.forgetIfKnown(transaction);
       });
     }
   }
@@ -157,7 +159,7 @@ export class Recovery {
     const [home] = early.unfinished;
     const { attempt, time } = early;
     this.request(home!, { kind: "outcome", attempt }, (answer) => {
-      if (answer.kind !== "outcome") return;
+      if (answer.kind !== "outcome" || this.isFarAhead(answer.clock)) return;
       if (answer.outcome !== "undecided") return this.forget(early);
       // The home may wait for a group that is down. If that one has lost its record for good, the home would even abort.
       reached("a group passes a commit on to the home");
@@ -210,8 +212,21 @@ export class Recovery {
       const isCommitted = answer.outcome === "committed";
       if (isCommitted) reached("a group learns of a commit by asking the home");
       transaction.time = laterIfAny(transaction.time, answer.time);
-      this.decide(transaction, () => this.records.end(transaction, isCommitted));
+      const endsEarly = isCommitted && this.isFarAhead(answer.clock);
+      this.decide(transaction, () =>
+        endsEarly ? this.commit(transaction) : this.records.end(transaction, isCommitted),
+      );
     });
+  }
+
+  /**
+   * Whether this group cannot follow the clock of another group's end. It must then keep its outcome: a restore to a moment between
+   * both times finds the other group prepared.
+   */
+  isFarAhead(clock: HlcTime | undefined): boolean {
+    if (clock === undefined || !this.writes.evaluator.hlc.wouldLeap(clock.ms)) return false;
+    reached("a transaction has ended at a time far in the future");
+    return true;
   }
 
   /** Runs `end` unless the transaction has ended, or the leadership in which it was known. */

@@ -334,3 +334,40 @@ describe("a group that has ended early", () => {
     expect(answer).toEqual({ kind: "notLeader" });
   });
 });
+
+// A restore to a moment between the two times would otherwise find a prepared record, and nobody who knows that it is committed.
+describe.each([
+  ["the home", HOME, OTHER],
+  ["another group", OTHER, HOME],
+])("%s keeps a commit until its time has reached that of the other end", (_, behind, ahead) => {
+  const JUMP_MS = 60_000;
+  const remembers = (groups: Groups): boolean => !groups.participants.get(behind)!["records"].isEmpty;
+
+  test.each<[string, (groups: Groups) => void]>([
+    ["when the home tells of it", (groups) => groups.answerTo(HOME, { kind: "commit", attempt })],
+    [
+      "after an early end",
+      (groups) => [OTHER, HOME].forEach((group) => groups.answerTo(group, { kind: "commit", attempt })),
+    ],
+    [
+      "when a group asks for it",
+      (groups) => {
+        groups.answerTo(HOME, { kind: "commit", attempt });
+        groups.pass(SILENCE_MS);
+        groups.messages = groups.messages.filter(({ request }) => request.kind === "outcome");
+      },
+    ],
+  ])("%s", (_, begin) => {
+    const groups = new Groups(2);
+    groups.answerTo(HOME, onHome);
+    groups.answerTo(OTHER, onOther);
+    groups.node(ahead).clock.wall += JUMP_MS;
+    begin(groups);
+    groups.deliver();
+    talk(groups, 6);
+    expect([...values(groups), remembers(groups)]).toEqual(["1", "1", true]);
+    groups.node(behind).clock.wall += JUMP_MS;
+    talk(groups);
+    expect([...groups.participants.values()].map((each) => each["records"].isEmpty)).toEqual([true, true]);
+  });
+});
