@@ -263,9 +263,10 @@ export class ShardEnding {
     for (const { evaluator } of this.world.processes) liftEffectsLimit(evaluator);
     const rests = (process: ClusterProcess): boolean =>
       process.replicas.every(({ evaluator, sweeper }) => !evaluator.available || sweeper.isResting);
+    // The audits have run transactions, too. A home keeps a commit for a while if its confirmation is lost.
     await this.world.runUntil(
-      "the sweepers find nothing more to delete",
-      () => this.isIdle && this.world.processes.every(rests),
+      "the sweepers find nothing more to delete, and all transactions have ended",
+      () => this.isIdle && this.world.records.transactions.haveEnded && this.world.processes.every(rests),
     );
     this.world.history.decideAll();
   }
