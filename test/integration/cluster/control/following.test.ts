@@ -6,6 +6,8 @@ import { withCluster } from "../../../support/cluster/process-cluster";
 import type { ProcessCluster } from "../../../support/cluster/process-cluster";
 
 const SOON_MS = 40_000;
+/** The balancer ignores fewer than 50 requests a second. A busy machine may make only a few round trips in that time. */
+const PIPELINE = 64;
 const KEYS = Array.from({ length: 16 }, (_, at) => `key:${at}`);
 
 /** The command fails while shard 1 changes its leader. */
@@ -31,14 +33,15 @@ async function untilExplained(cluster: ProcessCluster, node: number): Promise<vo
   });
 }
 
-/** Sends the commands as a pipeline, again and again, until the node leads all shards for that reason. */
+/** Sends a pipeline of the commands, again and again, until the node leads all shards for that reason. */
 async function drawLeaders(cluster: ProcessCluster, node: number, commands: string[][]): Promise<void> {
+  const pipeline = Array.from({ length: PIPELINE }, (_, at) => commands[at % commands.length]!);
   const client = await cluster.connect(node);
   const replies = new Set<unknown>();
   let isLed = false;
   const send = async (): Promise<void> => {
     for (; !isLed; await pause(1))
-      for (const reply of await Promise.all(commands.map((words) => client.send(...words))))
+      for (const reply of await Promise.all(pipeline.map((words) => client.send(...words))))
         replies.add(reply);
   };
   await Promise.all([
