@@ -15,12 +15,23 @@ const BATCH: Order = {
   survived: false,
 };
 
+/** Each batch is the entry of the log with its own number. */
+function orderOf(agenda: { step: number }): GlobalOrder {
+  const proposals = { of: ({ sequence }: Order) => ({ index: sequence }), survived: () => true };
+  return new GlobalOrder(new Map([[1, { proposals, raft: {} } as unknown as GroupRecords]]), agenda);
+}
+
+test("a long read follows all writes of the batch that it shows, also those after its beginning", () => {
+  const order = orderOf({ step: 10 });
+  const read = { ...BATCH, committed: true, count: order.next() };
+  const write = { ...BATCH, wrote: true, count: order.next() };
+  order.committed(1, 1);
+  expect(order.placeOf(read, 20).sequence).toBeGreaterThan(order.placeOf(write, 20).sequence);
+});
+
 test("a read behind a write is placed before its reply, although the write is committed later", () => {
   const agenda = { step: 10 };
-  // The batch is entry 1 of the log.
-  const proposals = { of: () => ({ index: 1 }), survived: () => true };
-  const records = { proposals, raft: {} } as unknown as GroupRecords;
-  const order = new GlobalOrder(new Map([[1, records]]), agenda);
+  const order = orderOf(agenda);
   const read = { ...BATCH, count: order.next() };
   agenda.step = 30;
   const later = order.next();

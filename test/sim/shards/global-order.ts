@@ -75,7 +75,8 @@ export class GlobalOrder {
 
   private numberOf(order: Order): number {
     const { sequence, epoch, committed, count } = order;
-    const behind = Math.max(count, this.commitOf(order) ?? 0);
+    // A long read may begin while its batch is open. It shows the whole batch, so it follows all its writes.
+    const behind = Math.max(count, (this.commitOf(order) ?? 0) + (committed ? 0.25 : 0));
     if (!committed) return behind;
     // A long read shows an older state than the latest one.
     const next = this.commitOf({ ...order, epoch, sequence: sequence + 1 });
