@@ -256,6 +256,8 @@ export class ShardEnding {
   }
 
   private async sweepEverything(): Promise<void> {
+    // The audits have run transactions, too. A home keeps a commit for a while if its confirmation is lost.
+    await this.world.runUntil("all transactions have ended", () => this.world.records.transactions.haveEnded);
     // All times to live have passed by now, so that nothing expires after the sweeper's last look.
     await this.world.runFor(
       LONGER_THAN_ANY_TIME_TO_LIVE_MS + (this.world.isSharded ? 0 : LONGER_THAN_ANY_JUMP_MS),
@@ -263,10 +265,9 @@ export class ShardEnding {
     for (const { evaluator } of this.world.processes) liftEffectsLimit(evaluator);
     const rests = (process: ClusterProcess): boolean =>
       process.replicas.every(({ evaluator, sweeper }) => !evaluator.available || sweeper.isResting);
-    // The audits have run transactions, too. A home keeps a commit for a while if its confirmation is lost.
     await this.world.runUntil(
-      "the sweepers find nothing more to delete, and all transactions have ended",
-      () => this.isIdle && this.world.records.transactions.haveEnded && this.world.processes.every(rests),
+      "the sweepers find nothing more to delete",
+      () => this.isIdle && this.world.processes.every(rests),
     );
     this.world.history.decideAll();
   }
