@@ -137,6 +137,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
           notLeader,
         );
       case "finish":
+        // Unlike `finish`, `commit` leaves an outcome in this group.
         if (request.isCommitted && this.recovery.isFarAhead(request.clock))
           return this.serve({ kind: "commit", attempt, time: request.time }, done);
         return this.whenCertain(attempt, () => this.finish(request, done), notLeader);
