@@ -2,7 +2,7 @@
 //
 //    npm run test:long                          all parts
 //    npm run test:long -- kill cluster          these parts, or all of these folders
-//    npm run test:long -- hammer -t "one node"  options from the first dash on go to Jest
+//    npm run test:long -- hammer -t "standby"   options from the first dash on go to Jest
 //    npm run test:long -- --list                the parts, their last times, and the commits on which they last passed
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

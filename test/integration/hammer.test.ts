@@ -1,5 +1,5 @@
 // A minute of random commands from the server's own documentation, with restarts and kills. The long form is
-// test/long/hammer.test.ts.
+// in test/long/hammer/.
 import { hammerFor } from "../support/processes/hammer-process";
 
 test("a hammered server answers every command and loses nothing", async () => {
