@@ -106,7 +106,9 @@ export function mranging(name: string, isReversed: boolean): DataEvaluation {
     const query = queryOf(args, 1, options, isReversed);
     const matches = yield* readableMatches(search, name, options);
     if (options.reportsEmpty === true)
-      yield* eachSeries(search, matches, { latest }, (series) => checkBucketCount(series, query));
+      yield* eachSeries(search, matches, { latest }, (series, _, oldestMs) =>
+        checkBucketCount(series, oldestMs, query),
+      );
     if (options.grouping !== undefined) return yield* replyWithGroups(search, matches, options, query);
     writeCount(reply, matches.length);
     const needs = { labels: shownLabels !== undefined, latest, query };

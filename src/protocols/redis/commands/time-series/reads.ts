@@ -33,20 +33,21 @@ export function* addOpenBucket({ server }: DataContext, series: Series, find: Se
     append(series, sample.timeMs, sample.value);
 }
 
-/** Refuses a query that would report too many empty buckets. */
+/** Refuses a query that would report too many empty buckets. `oldestMs` is that of the read: an open bucket lets no sample expire. */
 export function* checkBucketCount(
   series: Series,
+  oldestMs: number,
   { aggregation, fromMs, maxRows = Infinity, toMs }: RangeQuery,
 ): Steps {
   if (aggregation?.reportsEmpty !== true || maxRows <= MAX_FILLED_BUCKETS) return;
-  const firstMs = Math.max(fromMs, (yield* firstTimeOf(series)) ?? toMs);
+  const firstMs = Math.max(fromMs, (yield* firstTimeOf(series, oldestMs)) ?? toMs);
   if (Math.min(toMs, series.newest?.timeMs ?? 0) - firstMs > MAX_FILLED_BUCKETS * aggregation.durationMs)
     throw seriesError(`EMPTY would report more than ${MAX_FILLED_BUCKETS} buckets`);
 }
 
-function* firstTimeOf(series: Series): Steps<number | undefined> {
+function* firstTimeOf(series: Series, oldestMs: number): Steps<number | undefined> {
   let firstMs: number | undefined;
-  yield* eachRow(series, series.oldestLiveMs, { fromMs: 0, toMs: MAX_TIME_MS, maxRows: 1 }, (timeMs) => {
+  yield* eachRow(series, oldestMs, { fromMs: 0, toMs: MAX_TIME_MS, maxRows: 1 }, (timeMs) => {
     firstMs = timeMs;
   });
   return firstMs;
@@ -67,7 +68,7 @@ export function ranging(isReversed: boolean): (context: DataContext) => Steps {
     const series = yield* seriesToRead(context);
     const { oldestLiveMs } = series;
     if (options.latest === true) yield* addOpenBucket(context, series, (key) => otherSeries(context, key));
-    yield* checkBucketCount(series, query);
+    yield* checkBucketCount(series, oldestLiveMs, query);
     yield* writeRows(reply, (visit) => eachRow(series, oldestLiveMs, query, visit));
   };
 }
@@ -86,7 +87,7 @@ export function* info(context: DataContext): Steps {
   const fields: Record<string, NestedReply> = {
     totalSamples: series.count - (yield* expiredCountOf(series)),
     memoryUsage: headerBytes + labels.length + chunkBytes,
-    firstTimestamp: (yield* firstTimeOf(series)) ?? 0,
+    firstTimestamp: (yield* firstTimeOf(series, series.oldestLiveMs)) ?? 0,
     lastTimestamp: series.newest?.timeMs ?? 0,
     retentionTime: settings.retentionMs,
     // The tail counts as a chunk.

@@ -110,3 +110,12 @@ test("the means of the largest double are that double", () => {
     0,
   ]);
 });
+
+test("the limit of EMPTY counts from samples that would expire with the open bucket of LATEST", () => {
+  const client = new RedisNode().connect();
+  ask(client, "TS.CREATE s; TS.CREATE d RETENTION 1000 LABELS a b; TS.CREATERULE s d AGGREGATION sum 10");
+  ask(client, `TS.MADD s 500 1 s ${LAST} 2`);
+  const options = "- + LATEST AGGREGATION avg 10 EMPTY";
+  const lines = `TS.RANGE d ${options}; TS.REVRANGE d ${options}; TS.MRANGE ${options} FILTER a=b`;
+  expect(ask(client, lines)).toEqual(Array(3).fill(expect.stringContaining("more than 10000000 buckets")));
+});
