@@ -12,6 +12,7 @@ import type { World } from "./worlds";
 const FILE = path.join(__dirname, "../../../../test/sim/hunt/canary-rates.json");
 /** A search ends after so many finds, or after one if it has taken so long. */
 const ENOUGH = { finds: 3, cpuMs: 5000 };
+export const FAILED_WITHOUT_CANARY = "FAILED without a canary";
 
 /** `seconds` is the CPU time of a whole hunt, with all its worlds, that the search stands for. */
 export type Rate = readonly [finds: number, seconds: number];
@@ -57,7 +58,7 @@ export async function search(
     if ("figures" in outcome || outcome.failure.hasCrashed === true) continue;
     const plain = await run(job);
     if ("figures" in plain) finds++;
-    else report(`FAILED without a canary: ${plain.failure.reason}\n    ${commandOf(job)}`);
+    else report(`${FAILED_WITHOUT_CANARY}: ${plain.failure.reason}\n    ${commandOf(job)}`);
   }
   return rate();
 }

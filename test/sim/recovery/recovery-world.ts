@@ -47,6 +47,8 @@ export async function recover(
 export class RecoveryWorld extends ScriptedWorld {
   private readonly lost: readonly Member[];
   private readonly survivors: readonly Member[];
+  /** Some shards may keep a majority while others lose theirs. */
+  private readonly fatesMayDiffer: boolean;
   /** Values rise. Each key has one writer at a time. */
   private lastValue = 1;
   private readonly acknowledged = new Map(KEYS.map((key) => [key, 1]));
@@ -70,7 +72,10 @@ export class RecoveryWorld extends ScriptedWorld {
     };
     super(swarm, new BareCluster({ ...randomOptions(swarm), nodes, config }));
     const members = random.shuffle([...this.cluster.members]);
-    this.lost = members.splice(0, random.between(nodes >> 1, nodes - 1));
+    this.fatesMayDiffer = config.shards > 1 && config.replicas < nodes;
+    // They seldom do if more than half of the nodes are lost.
+    const most = this.fatesMayDiffer && random.chance(0.6) ? nodes >> 1 : nodes - 1;
+    this.lost = members.splice(0, random.between(nodes >> 1, most));
     this.survivors = members;
   }
 
@@ -225,15 +230,24 @@ export class RecoveryWorld extends ScriptedWorld {
     await cluster.sleep(random.pick([0, 210, random.between(0, 600)]));
   }
 
-  private async loseNodes(): Promise<void> {
+  /** Only their homes learn of the last commits, and often only on the nodes that will be lost. */
+  private async leaveCommitsInDoubt(): Promise<void> {
     const { cluster, random, survivors, lost } = this;
-    await cluster.sleep(random.between(0, 1200));
-    const isInDoubt = this.happens("losses with transactions in doubt", 0.35);
-    for (const { node } of isInDoubt ? cluster.running : [])
+    for (const { node } of cluster.running)
       around(node!.shards.transactions.router, "request", (request, to, id, message, done) =>
         message.kind === "commit" && !this.isCalm ? undefined : request(to, id, message, done),
       );
-    await (isInDoubt ? cluster.sleep(300) : this.letSurvivorsLag());
+    const ids = survivors.map(({ nodeId }) => nodeId);
+    for (const member of random.chance(0.7) ? lost : [])
+      for (const { group } of member.node?.shards.groups.all ?? []) mute(member, group, ids);
+    await cluster.sleep(300);
+  }
+
+  private async loseNodes(): Promise<void> {
+    const { cluster, random, survivors, lost } = this;
+    await cluster.sleep(random.between(0, 1200));
+    const isInDoubt = this.happens("losses with transactions in doubt", this.fatesMayDiffer ? 0.6 : 0.25);
+    await (isInDoubt ? this.leaveCommitsInDoubt() : this.letSurvivorsLag());
     for (const member of lost) {
       this.note(`n${member.nodeId} is lost`);
       this.keptDown.add(member);

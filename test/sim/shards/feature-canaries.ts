@@ -68,6 +68,7 @@ export const FEATURE_CANARIES: readonly Canary[] = [
     ),
     {
       name: "a node that knows no routes yet takes other shards for empty",
+      needs: ["laggard"],
       sabotage: ({ placement, shards }) =>
         void Object.defineProperty(placement, "slotRoutes", { get: () => shards.routes.catalog.routes }),
     },

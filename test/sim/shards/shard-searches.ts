@@ -6,6 +6,7 @@ import type { Reply } from "../../../src/formats/resp/index";
 import type { Target } from "../cluster/faults/fault";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { Stage } from "../cluster/simulated-cluster";
+import { around } from "../hooks";
 import { RoamingClients } from "./local-client";
 
 const KEYS = Array.from({ length: 16 }, (_, at) => `doc:${at}`);
@@ -49,16 +50,29 @@ export class ShardSearches extends RoamingClients {
   }
 
   /** A node that has just started knows least. */
-  watch({ node }: ClusterProcess): void {
-    this.searchWithin([0, 30, 300], node);
+  watch(process: ClusterProcess): void {
+    this.searchWithin([0, 30, 300], process.node);
+    if (this.random.chance(0.7)) this.delayQuestions(process);
+  }
+
+  /** The shards then answer one search at different moments, between which the index or the owners of keys may change. */
+  private delayQuestions({ assembled, life }: ClusterProcess): void {
+    around(assembled.redis.search.loaded, "ask", (ask, ...given) => (done) => {
+      if (this.isCalm || this.random.chance(0.6)) ask(...given)(done);
+      else life.post(this.random.fraction() * MAX_PAUSE_MS, () => ask(...given)(done));
+    });
   }
 
   /** Searches meet shards that have the new index, and others that do not. */
   private renewIndex(): void {
+    const searchEverywhere = (): void => {
+      for (const node of this.world.nodes) this.searchWithin([2, 10, 30], node);
+    };
     this.send([["FT.DROPINDEX", "docs"]], () => {
       this.send([CREATE], () => undefined);
-      for (const node of this.world.nodes) this.searchWithin([2, 10, 30], node);
+      searchEverywhere();
     });
+    searchEverywhere();
   }
 
   private searchWithin(timesMs: readonly number[], node: Target): void {

@@ -127,7 +127,8 @@ export class ShardWorld extends SimulatedCluster {
     const isSharded = !swarm.has("one-shard");
     const isShort = (swarm.has("moves") || swarm.has("replicas")) && !swarm.has("long");
     [this.isSharded, this.isShort] = [isSharded, isShort];
-    this.isGentle = !isShort && (swarm.has("lost-rounds") || swarm.has("late-catalog"));
+    const searchesEarly = swarm.has("searches") && swarm.has("laggard");
+    this.isGentle = !isShort && (swarm.has("lost-rounds") || swarm.has("late-catalog") || searchesEarly);
     this.keys = isSharded ? SHARD_KEYS : ALL_KEYS;
     this.firstShards = isSharded && !swarm.has("growth") ? FIRST_GROUPS.length : 1;
     const limits = {
