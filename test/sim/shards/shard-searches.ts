@@ -30,6 +30,8 @@ export class ShardSearches extends RoamingClients {
   /** Writes without a clear answer may take effect at any time. */
   private readonly unclear = new Set<number>();
   private lastNumber = 0;
+  /** Questions to shard 1 that wait until a dropped index is created again. */
+  private held: (() => void)[] | undefined;
 
   constructor(
     world: Stage,
@@ -52,27 +54,29 @@ export class ShardSearches extends RoamingClients {
   /** A node that has just started knows least. */
   watch(process: ClusterProcess): void {
     this.searchWithin([0, 30, 300], process.node);
-    if (this.random.chance(0.7)) this.delayQuestions(process);
+    if (this.dropsIndex || this.random.chance(0.5)) this.delayQuestions(process);
   }
 
   /** The shards then answer one search at different moments, between which the index or the owners of keys may change. */
   private delayQuestions({ assembled, life }: ClusterProcess): void {
     around(assembled.redis.search.loaded, "ask", (ask, ...given) => (done) => {
-      if (this.isCalm || this.random.chance(0.6)) ask(...given)(done);
-      else life.post(this.random.fraction() * MAX_PAUSE_MS, () => ask(...given)(done));
+      const askAfter = (ms: number): void => life.post(ms, () => ask(...given)(done));
+      if (this.held !== undefined && given[3]?.group === 1) this.held.push(() => askAfter(0));
+      else if (this.isCalm || this.random.chance(0.8)) ask(...given)(done);
+      else askAfter(this.random.fraction() * MAX_PAUSE_MS);
     });
   }
 
   /** Searches meet shards that have the new index, and others that do not. */
   private renewIndex(): void {
-    const searchEverywhere = (): void => {
-      for (const node of this.world.nodes) this.searchWithin([2, 10, 30], node);
-    };
     this.send([["FT.DROPINDEX", "docs"]], () => {
-      this.send([CREATE], () => undefined);
-      searchEverywhere();
+      if (this.random.chance(0.5)) this.held ??= [];
+      this.send([CREATE], () => {
+        for (const release of this.held ?? []) release();
+        this.held = undefined;
+      });
+      for (const node of this.world.nodes) this.searchWithin([2, 10, 30], node);
     });
-    searchEverywhere();
   }
 
   private searchWithin(timesMs: readonly number[], node: Target): void {

@@ -171,7 +171,7 @@ export class ShardWorld extends SimulatedCluster {
     this.part("backups", (own) => new ShardBackups(this, own));
     this.searches = this.part(
       "searches",
-      (own) => new ShardSearches(this, own, !swarm.has("standby") && own.chance(0.75)),
+      (own) => new ShardSearches(this, own, !swarm.has("standby") && (searchesEarly || own.chance(0.75))),
     );
     this.feeds = this.part("feed", (own) => new ShardFeeds(this, own));
     this.standby = this.part("standby", (own) => new ShardStandby(this, own));
@@ -292,8 +292,11 @@ export class ShardWorld extends SimulatedCluster {
         process.eachReplica((replica) => replica.records.raft.watch(replica));
         records.transactions.watch(process);
         this.access.watch(process);
-        if (swarm.has("laggard") && agenda.nowMs < LAGGING_MS)
-          agenda.after(LAGGING_MS - agenda.nowMs, mute({ process }, 1, [3], true));
+        if (swarm.has("laggard") && agenda.nowMs < LAGGING_MS) {
+          // If node 3 were heard, it would often lead shard 1, or get a snapshot of it.
+          const unmute = process.node.nodeId === 3 ? mute({ process }, 1) : mute({ process }, 1, [3], true);
+          agenda.after(LAGGING_MS - agenda.nowMs, unmute);
+        }
         if (swarm.has("late-catalog") && process.node.nodeId === 3) this.faults.delayCatalog(process);
         for (const part of this.parts) part.watch?.(process);
         this.options.sabotage?.(process);

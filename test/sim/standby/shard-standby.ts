@@ -22,6 +22,7 @@ import { StoppedWrites } from "./stopped-writes";
 import { WatchedStandby } from "./watched-standby";
 import type { Origin, WatchSurroundings } from "./watched-standby";
 
+const HEAD_START_MS = 50_000;
 const TARGET = "/archive";
 const MAX_COPIES = 4;
 const VISITS_OF_COPY = 8;
@@ -90,12 +91,19 @@ export class ShardStandby {
     this.stopped = ending === "switch" ? new StoppedWrites(world) : undefined;
   }
 
-  /** Under faults, an archive may need most of a run for its first moment. So most standbys follow before the clients begin. */
+  /**
+   * Under faults, an archive may need most of a run for its first moment. So most standbys get time to follow before the clients begin.
+   * They need not succeed yet: the store fails, the standby crashes, and faults strike the balancer's moves.
+   */
   async prepare(): Promise<void> {
     const { world, watched } = this;
     world.archive!.start();
     watched.machine.start();
-    if (this.random.chance(0.9)) await world.runUntil("the standby follows", () => watched.isFollowing);
+    const endMs = world.agenda.nowMs + (this.random.chance(0.9) ? HEAD_START_MS : 0);
+    await world.runUntil(
+      "the standby's head start ends",
+      () => watched.isFollowing || world.agenda.nowMs >= endMs,
+    );
   }
 
   start(): void {
