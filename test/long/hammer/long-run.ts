@@ -1,4 +1,4 @@
-// What the long runs of the hammer share. The short form is test/integration/hammer.test.ts.
+// The length and the report line of a long run of the hammer. The short form is test/integration/hammer.test.ts.
 import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { hammerFor } from "../../support/processes/hammer-process";
 

@@ -33,7 +33,7 @@ export function* addOpenBucket({ server }: DataContext, series: Series, find: Se
     append(series, sample.timeMs, sample.value);
 }
 
-/** Refuses a query that would report too many empty buckets. `oldestMs` is that of the read: an open bucket lets no sample expire. */
+/** Refuses a query that would report too many empty buckets. `oldestMs` is the limit of the retention before `addOpenBucket`. */
 export function* checkBucketCount(
   series: Series,
   oldestMs: number,
