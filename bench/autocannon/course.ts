@@ -1,9 +1,11 @@
 // The course of a benchmark of an HTTP API: its options, the warm-up, the check in CI, and the report.
 import { inTurns, ratioOf } from "../harness/index";
-import type { Comparison, OptionsOf, Report, Sample } from "../harness/index";
+import type { Comparison, OptionsOf, Report, Results, Sample } from "../harness/index";
 
 /** CI runs on busy machines, so it only finds gross mistakes. */
 const CI_SHARE_OF_FLOOR = 0.5;
+/** CI's first look is so short that a slow machine is still compiling, and a shared one may halve its speed within a pair. */
+const SECOND_LOOK = { repetitions: 7, seconds: 2 };
 
 export interface Course<Name extends string> {
   /** The report's first paragraph. */
@@ -28,7 +30,7 @@ export function courseOptions(loadNames: readonly string[], ciLoads: readonly st
     },
     loads: { placeholder: "NAMES", meaning: `only some loads, of ${loadNames.join(",")}` },
     ci: {
-      meaning: `only ${ciLoads.join(",")}; fails if a figure is twice below ${CI_SHARE_OF_FLOOR} × its floor`,
+      meaning: `only ${ciLoads.join(",")}; fails if a figure is below ${CI_SHARE_OF_FLOOR} × its floor, also at a longer second look`,
     },
   } as const;
 }
@@ -48,26 +50,32 @@ export async function runCourse<Name extends string>(
   const titleOf = (name: Name): string => course.loads[name].title;
   const session = await course.start(names);
   for (const name of names) await session.run(name, isCi ? course.ciWarmUpSeconds : 2 * leadInSeconds);
-  const measure = () =>
-    inTurns(names, repetitions, async (name) => {
-      if (!isCi) await session.run(name, leadInSeconds);
-      return session.run(name, seconds);
-    });
+  const afterLeadIn = async (name: Name, measuredSeconds: number): Promise<Sample> => {
+    await session.run(name, leadInSeconds);
+    return session.run(name, measuredSeconds);
+  };
   if (!isCi) {
     report.add(
       `${course.setting}\nEach load ran for ${leadInSeconds} s in each repetition, and was then measured for ${seconds} s.`,
     );
-    report.compare(course.comparisons, await measure(), titleOf);
+    const results = await inTurns(names, repetitions, (name) => afterLeadIn(name, seconds));
+    report.compare(course.comparisons, results, titleOf);
     return 0;
   }
   report.name += "-ci";
   const lenient = course.comparisons
     .filter(({ judged, pair }) => judged === "speed" && pair.every((name) => names.includes(name)))
     .map((each) => ({ ...each, floor: each.floor! * CI_SHARE_OF_FLOOR }));
-  const holds = async (): Promise<boolean> => {
-    const results = await measure();
-    report.compare(lenient, results, titleOf);
-    return lenient.every(({ pair, floor }) => (ratioOf(results, pair)?.median ?? NaN) >= floor);
+  const missedIn = (results: Results<Name>, comparisons: typeof lenient): typeof lenient => {
+    report.compare(comparisons, results, titleOf);
+    return comparisons.filter(({ pair, floor }) => !((ratioOf(results, pair)?.median ?? NaN) >= floor));
   };
-  return (await holds()) || (await holds()) ? 0 : 1;
+  const missed = missedIn(await inTurns(names, repetitions, (name) => session.run(name, seconds)), lenient);
+  if (missed.length === 0) return 0;
+  const secondLook = await inTurns(
+    names.filter((name) => missed.some(({ pair }) => pair.includes(name))),
+    Math.max(repetitions, SECOND_LOOK.repetitions),
+    (name) => afterLeadIn(name, Math.max(seconds, SECOND_LOOK.seconds)),
+  );
+  return missedIn(secondLook, missed).length === 0 ? 0 : 1;
 }
