@@ -172,7 +172,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     this.leadership.tick(clockIsOff || this.candidacy.standsBack);
     if (clockIsOff) this.candidacy.probeClocks();
     if (this.hasReady || clockIsOff) this.wake();
-    const mayRest = this.node.isLeader && !this.isSlow && !this.candidacy.isLastResort && this.rest.begin();
+    const mayRest = this.node.isLeader && !this.isSlow && this.candidacy.letsLeaderRest && this.rest.begin();
     return mayRest && this.leadership.isQuiet && this.outgoing.isIdle && !this.hasReady;
   }
 

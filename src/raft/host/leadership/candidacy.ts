@@ -136,6 +136,11 @@ export class Candidacy {
     return this.disregardedTicks > 0;
   }
 
+  /** A leader that rests gets no ticks. It would stay the last resort, or go on with an old wait when it is unfit again. */
+  get letsLeaderRest(): boolean {
+    return !this.isLastResort && this.leaderlessTicks === 0;
+  }
+
   /** Only ticks would notice that this node may campaign again, or should not lead any more. */
   get needsTicks(): boolean {
     return this.isHeldBack || this.isSlow || this.isLastResort;

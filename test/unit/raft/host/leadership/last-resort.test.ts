@@ -51,6 +51,18 @@ test("a longer service does", () => {
   expect(lastResortIn(40, serving(2 * ELECTION_TICKS))).toBeUndefined();
 });
 
-test("so does another leader", () => {
+test("a leader rests only when its service has ended the wait", () => {
+  const mayRest = (ticks: number) => {
+    const verdicts: boolean[] = [];
+    lastResortIn(4, (candidacy, node) => {
+      serving(ticks)(candidacy, node);
+      verdicts.push(candidacy.letsLeaderRest);
+    });
+    return verdicts;
+  };
+  expect([mayRest(3), mayRest(2 * ELECTION_TICKS)]).toEqual([[false], [true]]);
+});
+
+test("another leader restarts the wait, too", () => {
   expect(lastResortIn(40, (candidacy) => candidacy.heardLeader())).toBeUndefined();
 });
