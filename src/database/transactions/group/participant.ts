@@ -178,7 +178,8 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const { attempt, clock, participants } = request;
     const again = (): void => this.serve(request, done);
     // Another group's time is far ahead. Here it would delete keys, so the client hears that this group is unavailable.
-    if (evaluator.hlc.wouldLeap(clock.ms)) {
+    // A blind write does not bring that time.
+    if (evaluator.hlc.wouldLeap(clock.ms) || this.recovery.isAnyFarAhead(participants)) {
       reached("a prepare comes from far in the future");
       reads.end(attempt);
       return done({ kind: "notLeader" });

@@ -35,6 +35,8 @@ export interface RecoveryOptions {
 const SILENCE_MS = 1000;
 const SILENCE_PER_COMMIT = 10;
 const LONGEST_SILENCE_MS = 3000;
+/** A kept outcome brings a new answer after each silence. */
+const FAR_AHEAD_FOR_MS = 2 * LONGEST_SILENCE_MS;
 /** How far one slow commit moves the measured time. A fast one counts at once, so a short disturbance is soon forgotten. */
 const SLOW_COMMIT_SHARE = 1 / 8;
 /** How long the home remembers a commit that the coordinator has not confirmed. */
@@ -46,6 +48,8 @@ export class Recovery {
   rememberMs = REMEMBER_MS;
   private cancelPoll: (() => void) | undefined;
   private readonly untold: CommittedTransaction[] = [];
+  /** The groups whose last answer had a clock that this group cannot follow, and when it came. */
+  private readonly farAheadMs = new Map<number, number>();
   private isStopped = false;
   /**
    * The time in which records were committed lately. On a busy cluster, questions after a fixed time would do harm: a group that has not
@@ -229,6 +233,21 @@ export class Recovery {
     return true;
   }
 
+  /** Whether one of these groups is known to be far ahead. Each further commit with it would be kept, too, perhaps for days. */
+  isAnyFarAhead(groups: readonly number[]): boolean {
+    if (this.farAheadMs.size === 0) return false;
+    const sinceMs = this.options.clock.monotonicMs() - FAR_AHEAD_FOR_MS;
+    return groups.some((group) => (this.farAheadMs.get(group) ?? -Infinity) > sinceMs);
+  }
+
+  private heardClock(group: number, clock: HlcTime | undefined): void {
+    if (clock === undefined) return;
+    const { hlc } = this.writes.evaluator;
+    hlc.follow(clock);
+    if (hlc.wouldLeap(clock.ms)) this.farAheadMs.set(group, this.options.clock.monotonicMs());
+    else this.farAheadMs.delete(group);
+  }
+
   /** Runs `end` unless the transaction has ended, or the leadership in which it was known. */
   private decide(transaction: PreparedTransaction, end: () => number): void {
     const { records, writes } = this;
@@ -250,8 +269,7 @@ export class Recovery {
     const node = options.leaderOf(group);
     if (node === 0) return;
     options.transport.request(node, group, request, (outcome) => {
-      if (outcome.kind === "done" || outcome.kind === "outcome")
-        this.writes.evaluator.hlc.follow(outcome.clock);
+      if (outcome.kind === "done" || outcome.kind === "outcome") this.heardClock(group, outcome.clock);
       done(outcome);
     });
   }

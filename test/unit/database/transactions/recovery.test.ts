@@ -370,4 +370,21 @@ describe.each([
     talk(groups);
     expect([...groups.participants.values()].map((each) => each["records"].isEmpty)).toEqual([true, true]);
   });
+
+  // A blind write brings no time, so only the kept outcome tells the group that the other one is far ahead.
+  test("and prepares nothing more with that group meanwhile, so that outcomes do not pile up", () => {
+    const groups = new Groups(3);
+    const prepare = (number: number, participants: number[]) =>
+      groups.answerTo(behind, preparing(attemptOf(number), participants, [putting(`k${number}`, "1")]));
+    groups.answerTo(HOME, onHome);
+    groups.answerTo(OTHER, onOther);
+    groups.node(ahead).clock.wall += JUMP_MS;
+    groups.answerTo(HOME, { kind: "commit", attempt });
+    talk(groups, 30);
+    expect(prepare(2, BOTH)).toEqual({ kind: "notLeader" });
+    expect(prepare(3, [behind, 3])).toMatchObject({ kind: "done" });
+    groups.node(behind).clock.wall += JUMP_MS;
+    talk(groups);
+    expect(prepare(4, BOTH)).toMatchObject({ kind: "done" });
+  });
 });
