@@ -177,13 +177,13 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const { evaluator, records, reads } = this;
     const { attempt, clock, participants } = request;
     const again = (): void => this.serve(request, done);
-    // Another group's time is far ahead. Here it would delete keys, so the client hears that this group is unavailable.
-    // A blind write does not bring that time.
-    if (evaluator.hlc.wouldLeap(clock.ms) || this.recovery.isAnyFarAhead(participants)) {
+    const unavailable = (): void => {
       reached("a prepare comes from far in the future");
       reads.end(attempt);
-      return done({ kind: "notLeader" });
-    }
+      done({ kind: "notLeader" });
+    };
+    // Another group's time is far ahead. Here it would delete keys, so the client hears that this group is unavailable.
+    if (evaluator.hlc.wouldLeap(clock.ms)) return unavailable();
     // From now on, nothing is judged at an earlier time than by the command, and no version is used twice.
     evaluator.hlc.observe(clock.ms, clock.counter);
     const refuse = (): void => {
@@ -196,6 +196,8 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const evaluated = reads.effectsOf(attempt);
     const effects = evaluated === undefined ? request.effects : encodeEffects(evaluated);
     const changes = changesOf(evaluated ?? decodeEffects(effects));
+    // A blind write does not bring that time. Commands for all groups are few, and an operator needs them then, too.
+    if (!changes.locksAll && this.recovery.isAnyFarAhead(participants)) return unavailable();
     // The group may have released slots while the request waited.
     if (!changes.keys.every(this.owns)) return refuse();
     // A new group would miss the change for good. The coordinator tries again until it has heard of the group.

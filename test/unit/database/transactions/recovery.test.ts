@@ -372,7 +372,7 @@ describe.each([
   });
 
   // A blind write brings no time, so only the kept outcome tells the group that the other one is far ahead.
-  test("and prepares nothing more with that group meanwhile, so that outcomes do not pile up", () => {
+  test("and prepares no more keys with that group meanwhile, so that outcomes do not pile up", () => {
     const groups = new Groups(3);
     const prepare = (number: number, participants: number[]) =>
       groups.answerTo(behind, preparing(attemptOf(number), participants, [putting(`k${number}`, "1")]));

@@ -102,8 +102,8 @@ test("a mark that nobody uses does not pin old rows forever", () => {
   const cluster = new ComparedCluster();
   cluster.mark(cluster.elect().group.status.lastIndex + 1);
   cluster.write("one");
-  // Followers learn a little later that the entry is committed.
-  cluster.pass(10);
+  // Followers learn from a heartbeat that the entry is committed.
+  cluster.pass(4 * TICK_MS);
   const pinned = () =>
     [...cluster.nodes.values()].map(({ storage }) => storage.statistics()["pinnedSnapshots"]);
   expect(pinned()).toEqual([1, 1, 1]);
