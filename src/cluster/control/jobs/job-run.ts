@@ -85,6 +85,8 @@ export class JobRun {
   /** Resolves with the job's failure. The table may have deleted the finished job by then. */
   private async runSteps(): Promise<string | undefined> {
     const { table, id, scope } = this;
+    // After a failed handover, the table may show a step that is not committed yet, and may be lost.
+    await table.tenure.evaluate(() => undefined);
     // A new leader's copy of the catalog may be old. A move would then tell its groups that they own other keys than they do.
     while (!scope.catalog.isCurrent) await table.tenure.sleep(POLL_MS);
     const { request, legs, moved } = this.job;
