@@ -153,10 +153,11 @@ export class TransactionState<Context> {
   }
 
   /**
-   * Whether keys were watched by a node other than `at`, which leads now. Node `at` cannot know whether they have
-   * changed.
+   * Whether keys were watched by a node other than `at`, which leads now, or by the coordinator. Node `at` cannot know
+   * whether they have changed.
    */
   hasLostWatch(at: number): boolean {
+    if (this.spanningWatch !== undefined) return true;
     return this.watchIsLost || this.watcher !== undefined || (this.watchedAt !== 0 && this.watchedAt !== at);
   }
 

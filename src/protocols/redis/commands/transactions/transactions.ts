@@ -87,9 +87,9 @@ function unwatch({ connection, reply }: TransactionContext): void {
 
 /** Whether a watched key has changed. */
 function* hasChanged({ connection, session }: TransactionContext): Steps<boolean> {
-  const { watcher, watchedAt } = connection.transaction;
-  // The keys were watched on another node, which led then.
-  if (watchedAt !== 0) return true;
+  const { watcher, watchedAt, spanningWatch } = connection.transaction;
+  // The keys were watched on another node, which led then, or by the coordinator.
+  if (watchedAt !== 0 || spanningWatch !== undefined) return true;
   if (watcher === undefined) return false;
   if (watcher.touched) return true;
   const { keys } = watcher;

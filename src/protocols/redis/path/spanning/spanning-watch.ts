@@ -35,7 +35,9 @@ function askFormerLeader(client: Client, done: (isUntouched: boolean) => void): 
   const { server, transaction } = client;
   const { forwarder } = server;
   const { watchedAt } = transaction;
-  if (watchedAt === 0 || forwarder === undefined) return done(!transaction.hasChangedHere);
+  // The leader knows nothing of a WATCH that this node has dropped.
+  if (transaction.hasChangedHere) return done(false);
+  if (watchedAt === 0 || forwarder === undefined) return done(true);
   const question = { watched: "kept", queued: [], command: EXEC, count: 1 } as const;
   forwarder.callStandIn(watchedAt, client, question, (reply) =>
     done(reply?.toString("latin1") === NOTHING_DONE),
