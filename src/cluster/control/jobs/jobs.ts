@@ -140,9 +140,12 @@ export class Jobs {
     const { current } = this;
     if (current === undefined) return false;
     const open = [...current.table.jobs.values()].filter((job) => !isFinished(job));
-    if (open.length === 0 && lastMove < current.table.head.nextMove) return true;
+    const { tenure, head } = current.table;
+    // What an earlier call has done may not be committed yet.
+    if (open.length === 0 && lastMove < head.nextMove)
+      return (await tenure.settle(tenure.evaluate(() => true))) === true;
     // This interrupts the runs.
-    current.table.tenure.end();
+    tenure.end();
     const table = new JobTable(new Tenure(evaluator, scheduler), storage, current.table);
     this.leading = { table, term: current.term, runs: new Map(), isStarting: false };
     const failed = { state: "failed", failure, current: undefined, endedMs: clock.wallMs() } as const;
