@@ -136,11 +136,14 @@ export class TransactionState<Context> {
     return this.watchIsLost || this.watcher !== undefined || this.watchedAt !== 0;
   }
 
+  /** Keys were watched by another node, by the coordinator, or by nobody. So this node cannot know whether they have changed. */
+  get watcherLacksKeys(): boolean {
+    return this.watchIsLost || this.watchedAt !== 0 || this.spanningWatch !== undefined;
+  }
+
   /** The watcher on this node, if it has all watched keys. */
   get onlyWatcher(): Watcher | undefined {
-    return this.watchIsLost || this.watchedAt !== 0 || this.spanningWatch !== undefined
-      ? undefined
-      : this.watcher;
+    return this.watcherLacksKeys ? undefined : this.watcher;
   }
 
   /** A key that is watched on this node has changed, or might have. */

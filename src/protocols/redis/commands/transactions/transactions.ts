@@ -87,9 +87,8 @@ function unwatch({ connection, reply }: TransactionContext): void {
 
 /** Whether a watched key has changed. */
 function* hasChanged({ connection, session }: TransactionContext): Steps<boolean> {
-  const { watcher, watchedAt, spanningWatch } = connection.transaction;
-  // The keys were watched on another node, which led then, or by the coordinator.
-  if (watchedAt !== 0 || spanningWatch !== undefined) return true;
+  const { watcher, watcherLacksKeys } = connection.transaction;
+  if (watcherLacksKeys) return true;
   if (watcher === undefined) return false;
   if (watcher.touched) return true;
   const { keys } = watcher;

@@ -3,6 +3,7 @@
 //
 //   1. It reads the keys, and so watches them itself.
 //   2. Then it asks the leader that has watched them so far whether they were untouched until now.
+import { slotOfString } from "../../../../base/primitives/index";
 import type { TransactionKey, WatchedKeys } from "../../../../database/transactions/index";
 import { encodeCommand } from "../../../../formats/resp/index";
 import type { Client } from "../client";
@@ -35,11 +36,22 @@ function askFormerLeader(client: Client, done: (isUntouched: boolean) => void): 
   const { server, transaction } = client;
   const { forwarder } = server;
   const { watchedAt } = transaction;
-  // The leader knows nothing of a WATCH that this node has dropped.
-  if (transaction.hasChangedHere) return done(false);
-  if (watchedAt === 0 || forwarder === undefined) return done(true);
+  if (watchedAt === 0 || forwarder === undefined) return askOwnReplica(client, done);
+  // The leader knows nothing of a WATCH that this node has dropped, or has run itself.
+  if (transaction.hasChangedHere || transaction.watcher !== undefined) return done(false);
   const question = { watched: "kept", queued: [], command: EXEC, count: 1 } as const;
   forwarder.callStandIn(watchedAt, client, question, (reply) =>
     done(reply?.toString("latin1") === NOTHING_DONE),
   );
+}
+
+/** The coordinator may have read from a new leader of which this node's replica has not heard yet. */
+function askOwnReplica({ placement, transaction }: Client, done: (isUntouched: boolean) => void): void {
+  const key = transaction.watcher?.keys[0]?.userKey;
+  const answer = (leads: boolean): void => done(leads && !transaction.hasChangedHere);
+  if (key === undefined) return answer(true);
+  const { evaluator } = placement.siteOf(slotOfString(key));
+  if (evaluator?.available !== true) answer(false);
+  else if (evaluator.isCurrent) answer(true);
+  else evaluator.confirm(answer);
 }

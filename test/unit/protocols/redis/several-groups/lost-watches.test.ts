@@ -1,5 +1,6 @@
 // EXEC may take another way than its WATCH, because its node has an old view of the groups or their leaders. It must not miss a change then.
 import { slotOfString } from "../../../../../src/base/primitives/index";
+import { ELECTION_MS } from "../../../raft/host/host-cluster";
 import { newShardedCluster } from "../redis-cluster";
 
 const KEYS = Array.from({ length: 20 }, (_, i) => `k${i}`);
@@ -32,6 +33,39 @@ test("a second WATCH meets a wrong guess of the leader, and EXEC concerns anothe
   expect(client.call("WATCH", ALSO_A)).toBe("OK");
   guess.mockRestore();
   cluster.connect(1).call("SET", ALSO_A, 5);
+  client.call("MULTI");
+  client.call("INCR", B);
+  expect(client.call("EXEC")).toBe(null);
+});
+
+test("the client's node hears of its successor before its own replica does", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  client.call("WATCH", A);
+  const { host, server } = cluster.node(1);
+  // Its ticks are late, so it does not step down.
+  const ticks = jest.spyOn(host.scheduler, "pass").mockReturnValue();
+  cluster.hosts.arrives = ({ from, to }) => from !== 1 && to !== 1;
+  cluster.pass(4 * ELECTION_MS);
+  expect(cluster.connect(2).call("SET", A, 5)).toBe("OK");
+  const { leader } = cluster.node(2).server.placement.all[0]!;
+  jest.spyOn(server.placement.all[0]!, "leader", "get").mockReturnValue(leader);
+  client.sendAll(["MULTI"], ["INCR", B], ["EXEC"]);
+  cluster.pass(ELECTION_MS);
+  ticks.mockRestore();
+  cluster.hosts.arrives = () => true;
+  cluster.pass(2 * ELECTION_MS);
+  expect(client.taken()).toEqual(["OK", "QUEUED", null]);
+});
+
+test("a WATCH whose batch was refused runs again when another node leads, and EXEC runs on the client's node", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(2);
+  client.call("PING");
+  // The first run has left a watcher without keys.
+  for (const each of cluster.node(2).server.clients.values()) each.transaction.watch();
+  expect(client.call("WATCH", A)).toBe("OK");
+  cluster.connect(1).call("SET", A, 5);
   client.call("MULTI");
   client.call("INCR", B);
   expect(client.call("EXEC")).toBe(null);
