@@ -14,7 +14,7 @@ import { VotePromise } from "./promise";
 
 /** If no other node was elected for this many election timeouts, perhaps none can be. For example, only this one has the whole log. */
 const TIMEOUTS_BEFORE_UNFIT_LEADER = 6;
-/** If it has then served nobody, it waits longer while its disk stays slow. So another unfit node gets its turn. */
+/** If no fit node has taken over from it, it waits longer while its disk stays slow. So another unfit node gets its turn. */
 const TIMEOUTS_AFTER_VAIN_LEAD = 9;
 /** Its slow disk or wrong clock is disregarded for this many. */
 const TIMEOUTS_OF_UNFIT_LEADER = 20;
@@ -103,8 +103,8 @@ export class Candidacy {
       this.disregardedTicks = TIMEOUTS_OF_UNFIT_LEADER * timing.electionTicks;
     else if (this.disregardedTicks > 0) {
       // With slow syncs, a new leader needs long for its first entry.
-      const isIdle = node.isLeader && !serves && slowDisks.electionStretch === 1;
-      this.hasLedInVain = isIdle;
+      this.hasLedInVain = node.isLeader && slowDisks.electionStretch === 1;
+      const isIdle = this.hasLedInVain && !serves;
       this.disregardedTicks = Math.max(0, this.disregardedTicks - (isIdle ? IDLE_LEADER_PACE : 1));
     }
   }

@@ -3,6 +3,17 @@ import { Candidacy } from "../../../../../src/raft/host/leadership/candidacy";
 
 const ELECTION_TICKS = 10;
 
+function candidacyOf(node: object, isOff: () => boolean, isSlow: boolean): Candidacy {
+  const surroundings = {
+    timing: { electionTicks: ELECTION_TICKS },
+    time: { isKnown: true },
+    clock: { monotonicMs: () => 0 },
+    clocks: { isOff },
+    slowDisks: { isSlow: () => isSlow, shouldNotLead: () => isSlow, electionStretch: 1 },
+  };
+  return new Candidacy(surroundings as never, node as never, { configuration: {} } as never, undefined);
+}
+
 /** Its clock is at the limit: the verdict changes with each measurement. Returns the first election timeout in which it may lead anyway. */
 function lastResortIn(
   timeouts: number,
@@ -10,19 +21,7 @@ function lastResortIn(
 ) {
   let isOff = true;
   const node = { id: 1, isLeader: false, allowCampaigns: () => undefined };
-  const surroundings = {
-    timing: { electionTicks: ELECTION_TICKS },
-    time: { isKnown: true },
-    clock: { monotonicMs: () => 0 },
-    clocks: { isOff: () => isOff },
-    slowDisks: { isSlow: () => false, shouldNotLead: () => false, electionStretch: 1 },
-  };
-  const candidacy = new Candidacy(
-    surroundings as never,
-    node as never,
-    { configuration: {} } as never,
-    undefined,
-  );
+  const candidacy = candidacyOf(node, () => isOff, false);
   for (let timeout = 1; timeout <= timeouts; timeout++) {
     isOff = timeout % 4 !== 0;
     if (!isOff) whileFit(candidacy, node);
@@ -65,4 +64,20 @@ test("a leader rests only when its service has ended the wait", () => {
 
 test("another leader restarts the wait, too", () => {
   expect(lastResortIn(40, (candidacy) => candidacy.heardLeader())).toBeUndefined();
+});
+
+// It may serve, and still lack the reads that its clients and a lagging follower need. A node with a wrong clock would do better.
+test("a node with a slow disk that has had its turn waits longer than at first", () => {
+  const node = { id: 1, isLeader: false, allowCampaigns: () => undefined };
+  const candidacy = candidacyOf(node, () => false, true);
+  const turn = (): number => {
+    let waited = 0;
+    for (; !candidacy.isLastResort; waited++) candidacy.tick(false);
+    node.isLeader = true;
+    while (candidacy.isLastResort) candidacy.tick(true);
+    node.isLeader = false;
+    return waited;
+  };
+  const [first, second] = [turn(), turn()];
+  expect(second - first).toBeGreaterThan(2 * ELECTION_TICKS);
 });
