@@ -77,7 +77,9 @@ function stretchesOf(spans: readonly Span[]): readonly Stretch[] {
 function firstRightMs(span: Span, before: Span | undefined): number {
   const { fromMs } = inTime(span);
   if (before === undefined || !goesBack(before, span)) return fromMs;
-  const endMs = timeInEra(before.toMs);
+  // If the clock was ahead before, the right times have ended with that leap.
+  const ahead = before.leaps?.map(inTime).find((leap) => leap.toMs > timeInEra(span.toMs));
+  const endMs = ahead?.fromMs ?? timeInEra(before.toMs);
   const back = span.leaps?.map(inTime).find((leap) => leap.fromMs <= endMs && endMs <= leap.toMs);
   return back === undefined ? fromMs : back.toMs + 1;
 }

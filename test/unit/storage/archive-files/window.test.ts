@@ -86,6 +86,12 @@ describe("after a start with a wrong clock", () => {
     expect(spanWithStamp(BEHIND, 0, ERA_MS + T - 30 * DAY - 2000)).toBe(BEHIND[1]);
   });
 
+  test("nor are they if the clock was ahead before", () => {
+    const behind = [T - 30 * DAY, T + 20_000, T + 25_000].map((ms) => ERA_MS + ms);
+    const spans = grown(T - 5000, T, T + 365 * DAY, ...behind);
+    expect(timesOf({ spans })).toEqual([{ fromMs: T - 9000, toMs: T + 25_000 }]);
+  });
+
   test("the span of a clock that was ahead goes with its last right moment", () => {
     expect([T, T + 1].map((horizonMs) => trimmedSpans(AHEAD, horizonMs).length)).toEqual([2, 1]);
   });
