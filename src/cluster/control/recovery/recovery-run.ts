@@ -85,7 +85,8 @@ export class RecoveryRun {
     // Shard 1 may serve only when another shard has answered about a round.
     if (leader.copies[0]!.isServing && (await this.mendPlaces(leader, shards)))
       return "the places of the shards";
-    const closed = shards.filter(({ kept }) => kept?.isServing !== true);
+    // A leader that has just lost its majority serves until it steps down.
+    const closed = shards.filter(({ fate, kept }) => fate !== "whole" || kept?.isServing !== true);
     await Promise.all(closed.map((shard) => this.force(shard)));
     if (closed.length > 0) return `a leader of shard ${closed[0]!.place.shard}`;
     const leaders = shards.map(({ kept }) => kept!);

@@ -5,7 +5,7 @@ import { replicaIdOf } from "../../../../src/base/primitives/index";
 import { RECOVERED_CATALOG, RECOVERY_RECORD } from "../../../../src/cluster/control/recovery/bans";
 import { canElect, forcedChange, keptCopy } from "../../../../src/cluster/control/recovery/copy-choice";
 import type { Copy } from "../../../../src/cluster/control/recovery/recovery-messages";
-import { mendedPlace } from "../../../../src/cluster/control/recovery/recovery-run";
+import { RecoveryRun, mendedPlace } from "../../../../src/cluster/control/recovery/recovery-run";
 import { ConfChangeType } from "../../../../src/raft/core/index";
 
 /** `terms` are pairs of a term and its last index. */
@@ -117,4 +117,35 @@ test("the definitions of tables travel in their format, and nothing else does", 
   expect(unpacked("010107000f02000000070101")).toEqual(rows);
   for (const hex of ["020107000f02000000070101", "010107000802000000070101", "010107000f02000000070102"])
     expect(unpacked(hex)).toBe("damaged");
+});
+
+test("a run waits for a leader that has lost its majority but still serves, and then forces its shard", async () => {
+  const serving = { isLeader: true, isServing: true };
+  const second = copy(1, 7, [[2, 7]], { voters: [1, 4, 5], ...serving });
+  const self = { node: 1, incarnation: 1, address: "n1" };
+  const survey = {
+    ...self,
+    members: [],
+    bans: [],
+    isUnfinished: true,
+    attempt: "11",
+    catalogVersion: 1,
+    hasNewestCatalog: true,
+    nextShard: 3,
+    places: [1, 2].map((shard) => ({ shard, epoch: 0, voters: [], learners: [], leaving: [] })),
+    copies: [copy(1, 7, [[2, 7]], { shard: 1, voters: [1], ...serving }), second],
+  };
+  const calls: string[] = [];
+  const ask = async (_: string, name: string) => {
+    if (name === "surveyNode") return survey;
+    calls.push(name);
+    if (name === "forceShard") Object.assign(second, { voters: [1], ...serving });
+    return { changes: [], isSettled: true };
+  };
+  const sleep = async () => {
+    if (second.voters.length > 1) Object.assign(second, { isLeader: false, isServing: false });
+  };
+  const options = { ask, sleep, clock: { monotonicMs: () => 0 }, random: { between: () => 1 } };
+  await new RecoveryRun({ survivors: [self], lost: [], shards: [] } as never, options as never).run();
+  expect([calls[0], calls.at(-1)]).toEqual(["forceShard", "finishRecovery"]);
 });
