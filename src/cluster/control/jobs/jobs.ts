@@ -141,7 +141,7 @@ export class Jobs {
     if (current === undefined) return false;
     const open = [...current.table.jobs.values()].filter((job) => !isFinished(job));
     const { tenure, head } = current.table;
-    // What an earlier call has done may not be committed yet.
+    // The changes of an earlier call may not be committed yet.
     if (open.length === 0 && lastMove < head.nextMove)
       return (await tenure.settle(tenure.evaluate(() => true))) === true;
     // This interrupts the runs.

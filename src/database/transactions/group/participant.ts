@@ -196,7 +196,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const evaluated = reads.effectsOf(attempt);
     const effects = evaluated === undefined ? request.effects : encodeEffects(evaluated);
     const changes = changesOf(evaluated ?? decodeEffects(effects));
-    // A blind write does not bring that time. Commands for all groups are few, and an operator needs them then, too.
+    // A blind write carries no clock, so it passes the check above. Commands for all groups still run: they are few, and operators need them.
     if (!changes.locksAll && this.recovery.isAnyFarAhead(participants)) return unavailable();
     // The group may have released slots while the request waited.
     if (!changes.keys.every(this.owns)) return refuse();

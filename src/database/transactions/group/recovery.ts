@@ -35,7 +35,7 @@ export interface RecoveryOptions {
 const SILENCE_MS = 1000;
 const SILENCE_PER_COMMIT = 10;
 const LONGEST_SILENCE_MS = 3000;
-/** A kept outcome brings a new answer after each silence. */
+/** How long an answer shows that its group is far ahead. While an outcome is kept, a new answer comes after each silence. */
 const FAR_AHEAD_FOR_MS = 2 * LONGEST_SILENCE_MS;
 /** How far one slow commit moves the measured time. A fast one counts at once, so a short disturbance is soon forgotten. */
 const SLOW_COMMIT_SHARE = 1 / 8;

@@ -70,3 +70,13 @@ test("a WATCH whose batch was refused runs again when another node leads, and EX
   client.call("INCR", B);
   expect(client.call("EXEC")).toBe(null);
 });
+
+test("a leader without a lease confirms its own watcher, and EXEC over groups runs", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  client.call("WATCH", A);
+  jest.spyOn(cluster.node(1).evaluators[0]!, "isCurrent", "get").mockReturnValue(false);
+  client.sendAll(["MULTI"], ["INCR", B], ["EXEC"]);
+  cluster.pass(ELECTION_MS);
+  expect(client.taken()).toEqual(["OK", "QUEUED", [1]]);
+});
