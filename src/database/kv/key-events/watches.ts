@@ -30,6 +30,11 @@ export class Watcher {
     this.onTouch?.();
   }
 
+  /** A key or field that it has seen has expired. That touches no watcher until something deletes it. */
+  hasExpiredBy(nowMs: number): boolean {
+    return this.keys.some(({ seen }) => seen !== null && seen.expiryMs !== 0 && seen.expiryMs <= nowMs);
+  }
+
   end(): void {
     for (const watches of this.places) watches.unwatch(this);
     this.places.clear();

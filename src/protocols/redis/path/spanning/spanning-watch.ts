@@ -47,11 +47,13 @@ function askFormerLeader(client: Client, done: (isUntouched: boolean) => void): 
 
 /** The coordinator may have read from a new leader of which this node's replica has not heard yet. */
 function askOwnReplica({ placement, transaction }: Client, done: (isUntouched: boolean) => void): void {
-  const key = transaction.watcher?.keys[0]?.userKey;
-  const answer = (leads: boolean): void => done(leads && !transaction.hasChangedHere);
-  if (key === undefined) return answer(true);
+  const { watcher } = transaction;
+  const key = watcher?.keys[0]?.userKey;
+  if (watcher === undefined || key === undefined) return done(!transaction.hasChangedHere);
   const { evaluator } = placement.siteOf(slotOfString(key));
-  if (evaluator?.available !== true) answer(false);
-  else if (evaluator.isCurrent) answer(true);
+  if (evaluator?.available !== true) return done(false);
+  const answer = (leads: boolean): void =>
+    done(leads && !transaction.hasChangedHere && !watcher.hasExpiredBy(evaluator.hlc.nowMs()));
+  if (evaluator.isCurrent) answer(true);
   else evaluator.confirm(answer);
 }

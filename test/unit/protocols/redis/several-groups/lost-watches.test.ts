@@ -80,3 +80,18 @@ test("a leader without a lease confirms its own watcher, and EXEC over groups ru
   cluster.pass(ELECTION_MS);
   expect(client.taken()).toEqual(["OK", "QUEUED", [1]]);
 });
+
+test.each([
+  ["leads the hash's group", 1],
+  ["follows", 3],
+])("a field of a watched hash expires, EXEC concerns another group, and the client's node %s", (_, node) => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(node);
+  client.call("HSET", A, "kept", 1, "lease", 1);
+  client.call("HPEXPIRE", A, 5, "FIELDS", 1, "lease");
+  client.call("WATCH", A);
+  cluster.pass(5);
+  client.call("MULTI");
+  client.call("INCR", B);
+  expect(client.call("EXEC")).toBe(null);
+});
