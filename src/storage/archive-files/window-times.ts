@@ -40,11 +40,11 @@ export function timesOf(window: Spans): readonly TimeRange[] {
 
 /** The span for a time. It may be one that has lost this time, so that a restore can name the missing file, or finds it again. */
 export function spanAt(window: Spans, ms: number): Span | undefined {
-  const has = ({ fromMs, toMs }: TimeRange): boolean => fromMs <= ms && ms <= toMs;
+  const hasIt = (range: TimeRange): boolean => has(range, ms);
   const stretches = stretchesOf(window.spans)
-    .filter(has)
+    .filter(hasIt)
     .sort((one, other) => one.rank - other.rank);
-  return (stretches.findLast(({ span }) => !lostIn(window, span).some(has)) ?? stretches.at(-1))?.span;
+  return (stretches.findLast(({ span }) => !lostIn(window, span).some(hasIt)) ?? stretches.at(-1))?.span;
 }
 
 /** The newest moment that can be restored. undefined if there is none. */
@@ -77,17 +77,19 @@ function stretchesOf(spans: readonly Span[]): readonly Stretch[] {
 function firstRightMs(span: Span, before: Span | undefined): number {
   const { fromMs } = inTime(span);
   if (before === undefined || !goesBack(before, span)) return fromMs;
-  // If the clock was ahead before, the right times have ended with that leap.
-  const ahead = before.leaps?.map(inTime).find((leap) => leap.toMs > timeInEra(span.toMs));
-  const endMs = ahead?.fromMs ?? timeInEra(before.toMs);
-  const back = span.leaps?.map(inTime).find((leap) => leap.fromMs <= endMs && endMs <= leap.toMs);
+  // If the clock was ahead before, the right times have ended with that leap, and go on within it.
+  const endsInEarlierLeap = (leap: TimeRange): boolean =>
+    before.leaps?.map(inTime).some((ahead) => has(leap, ahead.fromMs) && has(ahead, leap.toMs)) === true;
+  const back = span.leaps
+    ?.map(inTime)
+    .find((leap) => has(leap, timeInEra(before.toMs)) || endsInEarlierLeap(leap));
   return back === undefined ? fromMs : back.toMs + 1;
 }
 
 /** Whether a span begins before the end of the one before it, and not in a time that this one has skipped. */
 export function goesBack(before: Span, span: Span): boolean {
   const { fromMs } = inTime(span);
-  const isSkipped = before.leaps?.map(inTime).some((leap) => leap.fromMs <= fromMs && fromMs <= leap.toMs);
+  const isSkipped = before.leaps?.map(inTime).some((leap) => has(leap, fromMs));
   return fromMs < timeInEra(before.toMs) && isSkipped !== true;
 }
 
@@ -121,6 +123,10 @@ function lostIn({ losses = [] }: Spans, span: Span): readonly TimeRange[] {
 
 function inTime({ fromMs, toMs }: TimeRange): TimeRange {
   return { fromMs: timeInEra(fromMs), toMs: timeInEra(toMs) };
+}
+
+function has({ fromMs, toMs }: TimeRange, ms: number): boolean {
+  return fromMs <= ms && ms <= toMs;
 }
 
 /** The parts of a range, in their order, that lie outside of all the others. */

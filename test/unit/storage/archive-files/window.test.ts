@@ -92,6 +92,12 @@ describe("after a start with a wrong clock", () => {
     expect(timesOf({ spans })).toEqual([{ fromMs: T - 9000, toMs: T + 25_000 }]);
   });
 
+  test("nor later, when the right time has reached that of the clock that was ahead", () => {
+    const later = Array.from({ length: 20 }, (_, i) => T + 20_000 + i * 5000);
+    const spans = grown(T - 5000, T, T + 60_000, ...[T - 30 * DAY, ...later].map((ms) => ERA_MS + ms));
+    expect(timesOf({ spans })).toEqual([{ fromMs: T - 9000, toMs: later.at(-1) }]);
+  });
+
   test("the span of a clock that was ahead goes with its last right moment", () => {
     expect([T, T + 1].map((horizonMs) => trimmedSpans(AHEAD, horizonMs).length)).toEqual([2, 1]);
   });
