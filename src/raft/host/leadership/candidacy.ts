@@ -14,7 +14,7 @@ import { VotePromise } from "./promise";
 
 /** If no other node was elected for this many election timeouts, perhaps none can be. For example, only this one has the whole log. */
 const TIMEOUTS_BEFORE_UNFIT_LEADER = 6;
-/** If no fit node has taken over from it, it waits longer while its disk stays slow. So another unfit node gets its turn. */
+/** After its whole turn, it waits longer while its disk stays slow. So another unfit node gets a turn, too. */
 const TIMEOUTS_AFTER_VAIN_LEAD = 9;
 /** Its slow disk or wrong clock is disregarded for this many. */
 const TIMEOUTS_OF_UNFIT_LEADER = 20;
