@@ -74,7 +74,7 @@ export function nextGoal(
   const next = spans[spans.indexOf(own) + 1]!;
   // A clock that is behind must not end the delay of the changes before it.
   const endMs = timeInEra(own.toMs);
-  const isEarly = goesBack(own, next) && limitMs < endMs && endMs <= futureMs;
+  const isEarly = goesBack(spans, next) && limitMs < endMs && endMs <= futureMs;
   const end = isEarly ? goalAt(own, limitMs) : { span: own, ms: own.toMs };
   if (end.ms > momentMs) return end;
   if (isEarly) return undefined;

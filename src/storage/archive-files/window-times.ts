@@ -57,37 +57,46 @@ export function latestOf(window: Spans): { readonly span: Span; readonly ms: num
 }
 
 function stretchesOf(spans: readonly Span[]): readonly Stretch[] {
+  const parts = rightPartsOf(spans);
   return spans.flatMap((span, at) => {
-    const whole = { ...inTime(span), fromMs: firstRightMs(span, spans[at - 1]) };
-    const leaps = span.leaps?.map(inTime) ?? [];
-    const starts = spans.flatMap((other, place) =>
-      other === span ? [] : firstRightMs(other, spans[place - 1]),
-    );
-    const skipped = leaps
-      .filter((leap) => leap.toMs >= whole.fromMs)
-      .map((leap) => {
-        const fromMs = Math.max(leap.fromMs, whole.fromMs);
-        const toMs = Math.min(leap.toMs, ...starts.filter((ms) => ms > fromMs).map((ms) => ms - 1));
-        return { fromMs, toMs, span, rank: -1 - at };
-      });
+    const whole = inTime(parts[at]!);
+    const leaps = parts[at]!.leaps?.map(inTime) ?? [];
+    const starts = parts.flatMap(({ fromMs }, place) => (place === at ? [] : timeInEra(fromMs)));
+    const skipped = leaps.map((leap) => {
+      const fromMs = Math.max(leap.fromMs, whole.fromMs);
+      const toMs = Math.min(leap.toMs, ...starts.filter((ms) => ms > fromMs).map((ms) => ms - 1));
+      return { fromMs, toMs, span, rank: -1 - at };
+    });
     return [...skipped, ...without(whole, leaps).map((run) => ({ ...run, span, rank: lengthOf(run) }))];
   });
 }
 
-function firstRightMs(span: Span, before: Span | undefined): number {
-  const { fromMs } = inTime(span);
-  if (before === undefined || !goesBack(before, span)) return fromMs;
+/** The spans without the times of a clock that was behind. The leap that has ended those has skipped no time. */
+function rightPartsOf(spans: readonly Span[]): readonly Span[] {
+  const parts: Span[] = [];
+  for (const span of spans) parts.push(rightPartOf(span, parts.at(-1)));
+  return parts;
+}
+
+function rightPartOf(span: Span, before: Span | undefined): Span {
+  if (before === undefined || !beginsTooEarly(before, span)) return span;
   // If the clock was ahead before, the right times have ended with that leap, and go on within it.
   const endsInEarlierLeap = (leap: TimeRange): boolean =>
     before.leaps?.map(inTime).some((ahead) => has(leap, ahead.fromMs) && has(ahead, leap.toMs)) === true;
-  const back = span.leaps
-    ?.map(inTime)
-    .find((leap) => has(leap, timeInEra(before.toMs)) || endsInEarlierLeap(leap));
-  return back === undefined ? fromMs : back.toMs + 1;
+  const { leaps = [] } = span;
+  const at = leaps
+    .map(inTime)
+    .findIndex((leap) => has(leap, timeInEra(before.toMs)) || endsInEarlierLeap(leap));
+  return at < 0 ? span : { ...span, fromMs: leaps[at]!.toMs + 1, leaps: leaps.slice(at + 1) };
 }
 
-/** Whether a span begins before the end of the one before it, and not in a time that this one has skipped. */
-export function goesBack(before: Span, span: Span): boolean {
+/** Whether one of the spans begins before the end of the one before it, and not in a time that this one has skipped. */
+export function goesBack(spans: readonly Span[], span: Span): boolean {
+  const before = rightPartsOf(spans)[spans.indexOf(span) - 1];
+  return before !== undefined && beginsTooEarly(before, span);
+}
+
+function beginsTooEarly(before: Span, span: Span): boolean {
   const { fromMs } = inTime(span);
   const isSkipped = before.leaps?.map(inTime).some((leap) => has(leap, fromMs));
   return fromMs < timeInEra(before.toMs) && isSkipped !== true;

@@ -26,10 +26,11 @@ export function isIdle({ spans, losses = [] }: ArchiveWindow, reports: Reports):
   );
 }
 
-/** A new era also begins a span, but loses nothing. */
-export function breaksBetween(last: Span, next: Span, reports: Reports): readonly Omit<Incident, "atMs">[] {
+/** The breaks before the newest of two or more spans. A new era also begins a span, but loses nothing. */
+export function newestBreaks(spans: readonly Span[], reports: Reports): readonly Omit<Incident, "atMs">[] {
+  const last = spans.at(-2)!;
   const incidents: Omit<Incident, "atMs">[] = [];
-  if (goesBack(last, next)) {
+  if (goesBack(spans, spans.at(-1)!)) {
     const text = `The cluster's time has gone back from ${timeText(timeInEra(last.toMs))}. Check its clock. Later moments are kept, but not shown.`;
     incidents.push({ cause: "clock", text });
   }

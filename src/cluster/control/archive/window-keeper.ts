@@ -21,7 +21,7 @@ import type { ArchiveCause, ArchiveProblem } from "./archive-problems";
 import type { ArchiveRun } from "./archive-run";
 import { Nap } from "./nap";
 import type { ArchiverState } from "./shard-archiver";
-import { breaksBetween, isIdle, timeText } from "./span-changes";
+import { newestBreaks, isIdle, timeText } from "./span-changes";
 import { Upkeep } from "./upkeep";
 import { WindowHold } from "./window-hold";
 import type { WindowHoldOptions } from "./window-hold";
@@ -335,7 +335,7 @@ export class WindowKeeper {
     });
     if (spans === window.spans) return window;
     if (last !== undefined && spans.length > window.spans.length && last.toMs >= startedMs)
-      for (const incident of breaksBetween(last, spans.at(-1)!, this.reports)) this.noteIncident(incident);
+      for (const incident of newestBreaks(spans, this.reports)) this.noteIncident(incident);
     return { ...window, spans, removedShards, notBeforeMs: undefined };
   }
 

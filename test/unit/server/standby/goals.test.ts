@@ -104,6 +104,12 @@ test("a clock that is behind does not end the delay of earlier changes", () => {
   expect(next(window, at(600), 650)).toBe(ERA_MS + 30);
 });
 
+test("nor does one that is behind for the second time", () => {
+  const mended = { ...span(ERA_MS + 20, ERA_MS + 900), leaps: [{ fromMs: ERA_MS + 31, toMs: ERA_MS + 650 }] };
+  const window = windowOf([span(100, 600), mended, span(2 * ERA_MS + 40, 2 * ERA_MS + 50)]);
+  expect(next(window, at(ERA_MS + 700), 750)).toBe(ERA_MS + 750);
+});
+
 test("it does not wait for the time of a clock that was ahead", () => {
   const ahead = { ...span(100, 90_000), leaps: [{ fromMs: 601, toMs: 89_000 }] };
   expect(next(windowOf([ahead, span(ERA_MS + 700, ERA_MS + 900)]), at(600), 800)).toBe(90_000);

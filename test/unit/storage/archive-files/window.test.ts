@@ -98,6 +98,14 @@ describe("after a start with a wrong clock", () => {
     expect(timesOf({ spans })).toEqual([{ fromMs: T - 9000, toMs: later.at(-1) }]);
   });
 
+  test.each([[[]], [[T + 365 * DAY]]])("nor if it is behind once more, after %j", (ahead) => {
+    const first = [T - 30 * DAY, T + 20_000, T + 25_000, ...ahead].map((ms) => ERA_MS + ms);
+    const second = [T - 30 * DAY + 30_000, T + 40_000, T + 45_000].map((ms) => 2 * ERA_MS + ms);
+    const times = timesOf({ spans: grown(T - 5000, T, ...first, ...second) });
+    expect(times.map(({ fromMs }) => fromMs - T).slice(0, 2)).toEqual([-9000, 20_000]);
+    expect(times.at(-1)!.toMs).toBe(T + 45_000);
+  });
+
   test("the span of a clock that was ahead goes with its last right moment", () => {
     expect([T, T + 1].map((horizonMs) => trimmedSpans(AHEAD, horizonMs).length)).toEqual([2, 1]);
   });
