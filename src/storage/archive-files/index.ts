@@ -33,4 +33,5 @@ export type {
   StoredWindow,
   TimeRange,
 } from "./window";
-export { goesBack, latestOf, spanAt, spanWithStamp, timesOf } from "./window-times";
+export { goesBack } from "./right-parts";
+export { latestOf, spanAt, spanWithStamp, timesOf } from "./window-times";

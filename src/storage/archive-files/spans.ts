@@ -1,5 +1,6 @@
 // How the spans of a window grow at their end, and shrink at their start.
 import { ERA_MS, eraOf, timeInEra } from "../../base/primitives/index";
+import { has, rightPartsOf } from "./right-parts";
 import type { ShardEnd, Span, TimeRange } from "./window";
 
 /**
@@ -68,14 +69,22 @@ export function trustedAfter(trustedMs: number, nowMs: number, elapsedMs: number
 /** Drops the moments before the time `horizonMs`, which has no era. The very last moment stays. */
 export function trimmedSpans(spans: readonly Span[], horizonMs: number): readonly Span[] {
   const newestMs = timeInEra(spans.at(-1)?.toMs ?? 0);
-  return spans.flatMap((span) => {
-    const { toMs, shards } = span;
-    const horizon = eraOf(toMs) * ERA_MS + horizonMs;
-    const leaps = span.leaps?.filter((leap) => leap.toMs >= horizon) ?? [];
+  const horizonIn = ({ toMs }: Span): number => eraOf(toMs) * ERA_MS + horizonMs;
+  const isGone = (span: Span | undefined): boolean => {
+    if (span === undefined || span === spans.at(-1)) return false;
+    const horizon = horizonIn(span);
     // All that is left of this span came from a clock that was ahead.
-    const isAhead = leaps.some((leap) => leap.fromMs <= horizon && timeInEra(leap.toMs) > newestMs);
-    if (span !== spans.at(-1) && (toMs < horizon || isAhead)) return [];
-    const fromMs = Math.max(span.fromMs, Math.min(horizon, toMs));
+    const isAhead = span.leaps?.some((leap) => has(leap, horizon) && timeInEra(leap.toMs) > newestMs);
+    return span.toMs < horizon || isAhead === true;
+  };
+  const parts = rightPartsOf(spans);
+  return spans.flatMap((whole, at) => {
+    if (isGone(whole)) return [];
+    // Only the span before it shows that a span has begun with a clock that was behind.
+    const span = isGone(spans[at - 1]) ? parts[at]! : whole;
+    const { toMs, shards } = span;
+    const leaps = span.leaps?.filter((leap) => leap.toMs >= horizonIn(span)) ?? [];
+    const fromMs = Math.max(span.fromMs, Math.min(horizonIn(span), toMs));
     return { fromMs, toMs, shards: presentFrom(shards, fromMs), ...(leaps.length > 0 && { leaps }) };
   });
 }

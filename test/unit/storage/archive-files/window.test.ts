@@ -106,6 +106,11 @@ describe("after a start with a wrong clock", () => {
     expect(times.at(-1)!.toMs).toBe(T + 45_000);
   });
 
+  test("nor when the span before them has gone", () => {
+    const spans = trimmedSpans(BEHIND, T + 1);
+    expect(timesOf({ spans })).toEqual([{ fromMs: T + 20_000, toMs: T + 25_000 }]);
+  });
+
   test("the span of a clock that was ahead goes with its last right moment", () => {
     expect([T, T + 1].map((horizonMs) => trimmedSpans(AHEAD, horizonMs).length)).toEqual([2, 1]);
   });
