@@ -51,11 +51,10 @@ export function extendedSpans(
   if (last === undefined || !hasSameHistories || fromMs > last.toMs + 1 || eraOf(toMs) !== eraOf(last.toMs)) {
     const afterMs = Math.max(fromMs, (last?.toMs ?? 0) + 1);
     const firstMs = isLater && eraOf(afterMs) === eraOf(toMs) ? afterMs : toMs;
-    return [...spans, { fromMs: firstMs, toMs, shards: presentFrom(shards, firstMs) }];
+    const first = { fromMs: firstMs, toMs, shards: presentFrom(shards, firstMs) };
+    return [...spans, grownSince(firstMs, first, LEAP_MS)];
   }
-  const longer = { ...last, toMs, shards };
-  const leap = { fromMs: last.toMs + 1, toMs: toMs - 1 };
-  return [...spans.slice(0, -1), lengthOf(leap) > LEAP_MS + restMs ? withLeap(longer, leap) : longer];
+  return [...spans.slice(0, -1), grownSince(last.toMs, { ...last, toMs, shards }, LEAP_MS + restMs)];
 }
 
 /**
@@ -99,7 +98,10 @@ function presentFrom(shards: Span["shards"], fromMs: number): Span["shards"] {
   );
 }
 
-function withLeap(span: Span, leap: TimeRange): Span {
+/** Notes a leap if the span has come from `sinceMs` to its end in a step that is too long. */
+function grownSince(sinceMs: number, span: Span, maxStepMs: number): Span {
+  const leap = { fromMs: sinceMs + 1, toMs: span.toMs - 1 };
+  if (lengthOf(leap) <= maxStepMs) return span;
   const longest = [...(span.leaps ?? []), leap].sort((one, other) => lengthOf(other) - lengthOf(one));
   return { ...span, leaps: longest.slice(0, MAX_LEAPS).sort((one, other) => one.fromMs - other.fromMs) };
 }

@@ -111,6 +111,14 @@ describe("after a start with a wrong clock", () => {
     expect(timesOf({ spans })).toEqual([{ fromMs: T + 20_000, toMs: T + 25_000 }]);
   });
 
+  test("a span that has leapt ahead before the window heard of it gives way to the right times", () => {
+    const spans = [T + 30 * DAY, ERA_MS + T + 20_000, ERA_MS + T + 25_000].reduce(
+      (before, toMs) => extended(before, { 1: [T + 5000, toMs] }),
+      grown(T - 5000, T),
+    );
+    expect([T + 6000, T + 22_000].map((ms) => spans.indexOf(spanAt({ spans }, ms)!))).toEqual([1, 2]);
+  });
+
   test("the span of a clock that was ahead goes with its last right moment", () => {
     expect([T, T + 1].map((horizonMs) => trimmedSpans(AHEAD, horizonMs).length)).toEqual([2, 1]);
   });
