@@ -158,10 +158,13 @@ export class ArchiveWorld {
   }
 
   private async restart(machine = this.machine, meanwhile = (): void => undefined): Promise<void> {
+    const wrong = this.wrongTimes.find(({ toMs }) => this.rightMs < toMs);
     machine.losePower();
     meanwhile();
     await this.pause(this.random.pick([100, 100, 15_000]));
     await this.start(machine);
+    // The window has not heard the right time yet, so nothing tells when the wrong one has ended.
+    if (wrong !== undefined) this.noteWrongTime(wrong.fromMs);
   }
 
   private putBack(): Promise<void> {
@@ -193,6 +196,10 @@ export class ArchiveWorld {
       : this.restart(machine, () => {
           machine.clock.leapMs = 0;
         }));
+    this.noteWrongTime(fromMs);
+  }
+
+  private noteWrongTime(fromMs: number): void {
     this.wrongTimes.push({ fromMs, toMs: this.rightMs + 3000 });
   }
 
