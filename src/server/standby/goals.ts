@@ -59,8 +59,10 @@ export function nextGoal(
   if (wanted === undefined) return undefined;
   const continuing = spans.filter((span) => hasHistories(span, positions));
   const own = continuing.findLast(({ fromMs }) => fromMs <= momentMs + 1);
-  if (own === undefined) return { reason: continuing.length === 0 ? NEW_HISTORY : OUT_OF_WINDOW };
-  if (spans.indexOf(wanted.span) < spans.indexOf(own)) return undefined;
+  if (continuing.length === 0) return { reason: NEW_HISTORY };
+  // Not even a new start may take the standby back.
+  if (spans.indexOf(wanted.span) < spans.indexOf(own ?? continuing[0]!)) return undefined;
+  if (own === undefined) return { reason: OUT_OF_WINDOW };
   const loss = window.losses?.find(({ shard, history, first, last, toMs = Infinity }) => {
     const position = positions.get(shard) ?? { history, index: 0 };
     const isAhead = last > position.index && first <= (own.shards[shard]?.lastIndex ?? 0);

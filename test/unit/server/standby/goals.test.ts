@@ -110,6 +110,13 @@ test("nor does one that is behind for the second time", () => {
   expect(next(window, at(ERA_MS + 700), 750)).toBe(ERA_MS + 750);
 });
 
+test("it does not start again from an older history when the window has dropped the wrong times that it is at", () => {
+  const mended = { ...span(ERA_MS + 50, ERA_MS + 900), leaps: [{ fromMs: ERA_MS + 31, toMs: ERA_MS + 700 }] };
+  const window = windowOf([{ ...span(100, 600), shards: { 1: { history: 7, lastIndex: 5 } } }, mended]);
+  expect(next(window, at(ERA_MS + 30), 650)).toBeUndefined();
+  expect(next(window, at(ERA_MS + 30), 750)).toMatch(/fallen out/);
+});
+
 test("it does not wait for the time of a clock that was ahead", () => {
   const ahead = { ...span(100, 90_000), leaps: [{ fromMs: 601, toMs: 89_000 }] };
   expect(next(windowOf([ahead, span(ERA_MS + 700, ERA_MS + 900)]), at(600), 800)).toBe(90_000);
