@@ -53,7 +53,11 @@ const FAULTS = [
   "deny",
 ] as const;
 
-export const ARCHIVE_FEATURES = { standby: { chance: 0.4 } } satisfies Features;
+export const ARCHIVE_FEATURES = {
+  standby: { chance: 0.4 },
+  /** Most faults are wrong clocks, so that one often follows another. */
+  "wrong-clocks": { chance: 0.25 },
+} satisfies Features;
 
 export class ArchiveWorld {
   readonly agenda = new Agenda();
@@ -131,7 +135,8 @@ export class ArchiveWorld {
       this.writesEveryMs = random.pick([0, 200, 700]);
       await this.restart(machine, () => void this.copies.push(machine.disk.copy()));
       await this.pause(random.between(0, 8000));
-      const fault = this.swarm.random(`fault-${faults}`).pick(FAULTS);
+      const choice = this.swarm.random(`fault-${faults}`);
+      const fault = this.swarm.has("wrong-clocks") && choice.chance(0.7) ? "wrongClock" : choice.pick(FAULTS);
       if (!this.swarm.allows(`fault-${faults}`)) continue;
       this.swarm.parts.set(`fault-${faults}`, `fault-${faults} (${fault})`);
       this.note(fault);
