@@ -7,8 +7,8 @@
     'include_dirs': ['<!(node -p "require(\'node-addon-api\').include_dir")', 'src'],
     'defines': ['NAPI_VERSION=8', 'NAPI_DISABLE_CPP_EXCEPTIONS', 'NODE_ADDON_API_DISABLE_DEPRECATED'],
     'cflags': ['-Wall', '-Wextra', '-Wno-unused-parameter', '-fvisibility=hidden', '-fPIC'],
-    # RocksDB's headers need exceptions from 10.2, and C++20 from 10.7. Node's defaults would override both.
-    'cflags_cc': ['-std=c++20', '-fexceptions', '-fno-rtti'],
+    # RocksDB's headers need exceptions from 10.2. Node's defaults would override that, and the standard.
+    'cflags_cc': ['-std=c++23', '-fexceptions', '-fno-rtti'],
     'cflags_cc!': ['-std=gnu++17', '-std=gnu++20', '-fno-exceptions'],
     'ldflags': [
       # The exit handler must stay mapped after the last environment has unloaded the addon (src/addon/open-engines.cc).

@@ -9,10 +9,10 @@ ROOT := $(abspath ../..)
 OUT ?= ../../build/native-test/plain
 ADDON_BUILD ?= ../build
 CXX ?= g++
-FLAGS := -std=c++20 -Wall -Wextra -Werror -fno-rtti -MMD -MP -I../src -I.
+FLAGS := -std=c++23 -Wall -Wextra -Werror -fno-rtti -MMD -MP -I../src -I.
 SOURCES := $(wildcard *.cc harness/*.cc)
 ifdef SANITIZE
-FLAGS += -O1 -g1 -D_FILE_OFFSET_BITS=64 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
+FLAGS += -O1 -g1 -D_FILE_OFFSET_BITS=64 -fsanitize=address,undefined,float-cast-overflow -fno-sanitize-recover=all -fno-omit-frame-pointer
 SOURCES += $(filter-out ../src/addon/% ../src/search/%,$(wildcard ../src/*/*.cc))
 else ifdef RACES
 FLAGS += -O1 -g1 -fsanitize=thread

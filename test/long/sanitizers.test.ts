@@ -41,8 +41,8 @@ test("the tests of search pass with its addon under address and undefined-behavi
     join(folder, "all.cc"),
     sources.map((path) => `#include "${join(REPOSITORY, path)}"\n`).join(""),
   );
-  const flags = `-std=c++20 -O1 -g1 -shared -fPIC -fno-rtti -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
-    -DNAPI_VERSION=8 -DNAPI_DISABLE_CPP_EXCEPTIONS -Inative/src -Inode_modules/node-addon-api -Inode_modules/node-api-headers/include
+  const flags = `-std=c++23 -O1 -g1 -shared -fPIC -fno-rtti -fno-omit-frame-pointer -fno-sanitize-recover=all
+    -fsanitize=address,undefined,float-cast-overflow -DNAPI_VERSION=8 -DNAPI_DISABLE_CPP_EXCEPTIONS -Inative/src -Inode_modules/node-addon-api -Inode_modules/node-api-headers/include
     -isystem node_modules/usearch/include native/src/base/crc32c.cc`;
   run("g++", [...flags.split(/\s+/), join(folder, "all.cc"), "-lsqlite3", "-lstemmer", "-o", addon!]);
   writeFileSync(

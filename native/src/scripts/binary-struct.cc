@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <cstring>
 
+#include "scripts/whole-number.h"
+
 namespace basalt {
 namespace {
 
@@ -131,8 +133,7 @@ int PackStruct(lua_State* lua) {
     char bytes[kMaxIntegerBytes];
     if (std::strchr("bBhHlLTiI", letter) != nullptr) {
       const double number = luaL_checknumber(lua, argument++);
-      const uint64_t value = number < 0 ? static_cast<uint64_t>(static_cast<int64_t>(number))
-                                        : static_cast<uint64_t>(number);
+      const uint64_t value = number >= 0x1p64 ? 0 : number >= 0 ? static_cast<uint64_t>(number) : static_cast<uint64_t>(WholeNumber(number));
       StoreInteger(bytes, size, format.is_little, value);
       luaL_addlstring(&out, bytes, size);
     } else if (letter == 'x') {

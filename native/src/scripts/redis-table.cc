@@ -10,6 +10,7 @@
 #include "scripts/resp-values.h"
 #include "scripts/script-state.h"
 #include "scripts/table-fields.h"
+#include "scripts/whole-number.h"
 
 namespace basalt {
 namespace {
@@ -99,7 +100,7 @@ void RedisTable::Push(lua_State* lua, const std::string& version) {
   SetFunction(lua, "debug", Nothing);
   SetFunction(lua, "set_repl", [](lua_State* l) -> int {
     if (lua_gettop(l) != 1) return Fail(l, "ERR redis.set_repl() requires one argument.");
-    const int flags = static_cast<int>(lua_tonumber(l, 1));
+    const int64_t flags = WholeNumber(lua_tonumber(l, 1));
     if ((flags & ~3) != 0) {
       return Fail(l, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
     }
@@ -171,7 +172,7 @@ int RedisTable::Log(lua_State* lua) {
   const int count = lua_gettop(lua);
   if (count < 2) return Fail(lua, "ERR redis.log() requires two arguments or more.");
   if (!lua_isnumber(lua, 1)) return Fail(lua, "ERR First argument must be a number (log level).");
-  const int level = static_cast<int>(lua_tonumber(lua, 1));
+  const int64_t level = WholeNumber(lua_tonumber(lua, 1));
   if (level < 0 || level > 3) return Fail(lua, "ERR Invalid log level.");
   for (int i = 2; i <= count; i++) {
     if (lua_isstring(lua, i)) continue;

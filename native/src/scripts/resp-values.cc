@@ -10,6 +10,7 @@
 #include "base/assertion.h"
 #include "scripts/double-text.h"
 #include "scripts/script-state.h"
+#include "scripts/whole-number.h"
 
 namespace basalt {
 namespace {
@@ -147,7 +148,7 @@ class ReplyWriter {
         AppendBulk(TextAt(-1), out_);
         break;
       case LUA_TNUMBER:
-        AppendHead(':', static_cast<long long>(lua_tonumber(lua_, -1)), out_);
+        AppendHead(':', WholeNumber(lua_tonumber(lua_, -1)), out_);
         break;
       case LUA_TBOOLEAN:
         WriteBoolean(lua_toboolean(lua_, -1) != 0);

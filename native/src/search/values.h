@@ -35,6 +35,8 @@ inline Napi::Value ArrayOf(Napi::Env env, const std::vector<double>& numbers) {
 
 inline double NumberOf(Napi::Value number) { return number.As<Napi::Number>().DoubleValue(); }
 
+inline size_t CountOf(Napi::Value number) { return number.As<Napi::Number>().Int64Value(); }
+
 inline std::span<const double> NumbersOf(Napi::Value list) {
   const auto numbers = list.As<Napi::Float64Array>();
   return {numbers.Data(), numbers.ElementLength()};

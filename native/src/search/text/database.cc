@@ -151,7 +151,7 @@ class Database : public Napi::ObjectWrap<Database> {
 
   void Limit(const Napi::CallbackInfo& info) {
     if (connection_) connection_->deadline = Deadline(NumberOf(info[0]));
-    most_values_ = info[1].IsNumber() ? NumberOf(info[1]) / kBytesPerValue : SIZE_MAX;
+    most_values_ = info[1].IsNumber() ? CountOf(info[1]) / kBytesPerValue : SIZE_MAX;
     AvoidDisk(info[2].ToBoolean());
   }
 

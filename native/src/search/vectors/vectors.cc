@@ -25,8 +25,6 @@ struct Closer {
 };
 using File = std::unique_ptr<FILE, Closer>;
 
-size_t CountOf(Napi::Value number) { return number.As<Napi::Number>().Int64Value(); }
-
 class Vectors : public Napi::ObjectWrap<Vectors> {
  public:
   explicit Vectors(const Napi::CallbackInfo& info) : ObjectWrap(info) {

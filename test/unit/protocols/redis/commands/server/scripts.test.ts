@@ -307,3 +307,17 @@ test("a WATCH during a busy script is answered at the threshold, and notices the
   while (client.taken().length === 0) node.turn();
   expect(other.pipeline(["MULTI"], ["SET", "n", 2], ["EXEC"])[2]).toBeNull();
 });
+
+test.each([
+  ["0/0", "8000000000000000"],
+  ["1/0", "0000000000000000"],
+  ["-1/0", "8000000000000000"],
+  ["2^63", "8000000000000000"],
+  ["-1e21", "8000000000000000"],
+])("%s fits no integer, and gives the same results on every processor", (number, packed) => {
+  const client = new RedisNode().connect();
+  const run = (code: string) => client.call("EVAL", code, 0);
+  expect(run(`return ${number}`)).toEqual(run("return -2^63"));
+  expect(run(`return string.format(("%02x"):rep(8), struct.pack(">I8", ${number}):byte(1, 8))`)).toBe(packed);
+  expect(run(`redis.log(${number}, "text")`)).toContain("Invalid log level");
+});
