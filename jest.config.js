@@ -12,8 +12,6 @@ process.env.BASALT_MANAGER_METRICS_PORT = "off";
 process.env.BASALT_REHEARSE = "no";
 // AWS's SDK must never look for credentials on the network.
 process.env.AWS_EC2_METADATA_DISABLED = "true";
-// It would print a note about future versions of Node in every test.
-process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = "true";
 
 // scripts/test chooses the tier: quick, slow or long. Without one, the quick and the slow files are both found.
 const tier = process.env.BASALT_TEST_TIER;

@@ -2,7 +2,8 @@
 "use strict";
 const { readFileSync } = require("node:fs");
 
-const CONTAINER = "in a container from the image node:24";
+const LEAST_NODE = 26;
+const CONTAINER = "in a container from the image node:26";
 const SYSTEMS = {
   darwin: ["macOS", `Run it in a Linux virtual machine, or ${CONTAINER}.`],
   win32: ["Windows", `Run it in WSL 2 with Ubuntu 24.04, or ${CONTAINER}.`],
@@ -20,7 +21,9 @@ function usesMusl() {
 
 /** Returns one line, or undefined on a supported system. */
 function whyUnsupported(system = process.platform === "linux" && usesMusl() ? "musl" : process.platform) {
-  const { arch } = process;
+  const { arch, versions } = process;
+  if (Number.parseInt(versions.node, 10) < LEAST_NODE)
+    return `Basalt needs Node.js ${LEAST_NODE} or later, but this is ${versions.node}. Install a later version first.`;
   if (system === "linux" && (arch === "x64" || arch === "arm64")) return undefined;
   const [name, advice] = SYSTEMS[system] ?? [
     `${system} on ${arch}`,

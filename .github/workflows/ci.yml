@@ -16,17 +16,9 @@ concurrency:
 
 jobs:
   test:
-    name: Node.js ${{ matrix.node }}
+    name: Checks and tests
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        include:
-          - { node: 24, command: .ci/run }
-          - { node: 20, command: npm test }
-          - { node: 22, command: npm test }
-          - { node: 26, command: npm test }
     steps:
       - uses: actions/checkout@v5
         with:
@@ -34,10 +26,10 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - name: Let the tests mount small disks
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: ${{ matrix.command }}
+      - run: .ci/run
 
   release:
     name: Release and image for ${{ matrix.arch }}

@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run hunt -- --minutes 240
       - if: failure()
         uses: actions/upload-artifact@v4

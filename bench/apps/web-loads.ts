@@ -1,6 +1,5 @@
 // The commands that web servers send to Redis for each request, through the usual libraries.
 import { promisify } from "node:util";
-import { RedisStore } from "connect-redis";
 import session from "express-session";
 import type { SessionData } from "express-session";
 import { Redis } from "ioredis";
@@ -21,6 +20,7 @@ const SAVE_EVERY = 5;
 /** Each request reads its session, and then saves it or renews its time, as express-session does. */
 export async function runSessions(port: number, seconds: number): Promise<Completed> {
   const client = await createClient({ socket: { host: HOST, port, reconnectStrategy: false } }).connect();
+  const { RedisStore } = await import("connect-redis");
   const store = new RedisStore({ client });
   const load = promisify<string, SessionData | null | undefined>((id, done) => void store.get(id, done));
   const save = promisify(

@@ -99,7 +99,10 @@ function targetOf(file: string, fact: Fact): string {
 
 function checkPackage(room: Room, fact: Fact, report: Report): void {
   const isNodes = fact.text.startsWith("node:");
-  if (room.mayImport.includes(fact.text) || (isNodes && room.mayImport.includes("node:*"))) return;
+  const isListed = room.mayImport.some(
+    (name) => fact.text === name || (!isNodes && fact.text.startsWith(`${name}/`)),
+  );
+  if (isListed || (isNodes && room.mayImport.includes("node:*"))) return;
   report("package", fact, `imports ${fact.text}, which is not listed for ${room.folder}/`);
 }
 

@@ -76,7 +76,7 @@ export function factsOf(path: string, text: string): SourceFacts {
 function literalOf(node: Node | null | undefined): string | undefined {
   if (node?.type === "StringLiteral") return node.value;
   return node?.type === "TemplateLiteral" && node.expressions.length === 0
-    ? node.quasis[0]!.value.cooked
+    ? (node.quasis[0]!.value.cooked ?? undefined)
     : undefined;
 }
 
@@ -85,20 +85,20 @@ function importedModule(node: Node): Node | null | undefined {
     case "ImportDeclaration":
     case "ExportNamedDeclaration":
     case "ExportAllDeclaration":
+    case "ImportExpression":
+    case "TSImportType":
       return node.source;
     case "TSExternalModuleReference":
       return node.expression;
-    case "TSImportType":
-      return node.argument;
     case "CallExpression":
-      return isLoad(node.callee) ? node.arguments[0] : undefined;
+      return isRequire(node.callee) ? node.arguments[0] : undefined;
     default:
       return undefined;
   }
 }
 
-function isLoad(callee: Node): boolean {
-  return callee.type === "Import" || (callee.type === "Identifier" && callee.name === "require");
+function isRequire(callee: Node): boolean {
+  return callee.type === "Identifier" && callee.name === "require";
 }
 
 /**

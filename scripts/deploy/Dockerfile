@@ -1,7 +1,7 @@
 # An image of Basalt without a compiler. Build it in the root of a clone:
 #
 #    docker build --file scripts/deploy/Dockerfile --tag basalt-server:local .
-ARG NODE_VERSION=24
+ARG NODE_VERSION=26
 
 FROM node:${NODE_VERSION}-bookworm AS build
 WORKDIR /source

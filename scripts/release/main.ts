@@ -91,10 +91,10 @@ function makePlatformPackage(work: string, source: Manifest): string {
   // Unlike a RUNPATH, an RPATH also holds for the libraries that our libraries need. So those can stay unchanged.
   run(work, "patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/lib", artifact);
 
-  const triples = { defaults: false, additional: [`${TARGET.machine}-unknown-linux-gnu`] };
-  writeManifest(work, { ...source, napi: { name: "basalt", triples } });
+  const targets = [`${TARGET.machine}-unknown-linux-gnu`];
+  writeManifest(work, { ...source, napi: { binaryName: "basalt", targets } });
   const napi = join(ROOT, "node_modules", ".bin", "napi");
-  run(work, napi, "create-npm-dir", "--target", ".");
+  run(work, napi, "create-npm-dirs");
   run(work, napi, "artifacts");
 
   const folder = join(work, "npm", PLATFORM);
@@ -141,7 +141,7 @@ function makeMainPackage(folder: string, source: Manifest, platformFolder: strin
   const platform = readManifest(platformFolder);
   cpSync(platformFolder, join(folder, "node_modules", platform.name), { recursive: true });
 
-  const { scripts: _scripts, devDependencies: _tools, overrides: _overrides, ...fields } = source;
+  const { scripts: _scripts, devDependencies: _tools, ...fields } = source;
   writeManifest(folder, {
     ...fields,
     os: platform["os"],

@@ -1,5 +1,5 @@
 // Preloaded into the processes that tests start, of which there are thousands. Without it, each would spend most of its time on
-// finding and compiling the same 1,400 modules. Node.js 20 has no cache of compiled code. The long tests run without this one.
+// finding and compiling the same 1,400 modules. The long tests run without this one.
 //
 // The first process that exits by itself stores V8's bytecode of each module. An entry is named by the module's path and time.
 //

@@ -43,7 +43,9 @@ export class PingWatch {
         );
       }
     });
-    worker.on("error", (error) => this.alarm.raise(`The thread that sends PING failed: ${error.message}`));
+    worker.on("error", (error: Error) =>
+      this.alarm.raise(`The thread that sends PING failed: ${error.message}`),
+    );
     return worker;
   }
 

@@ -1,7 +1,6 @@
 // Express sessions in connect-redis.
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { RedisStore } from "connect-redis";
 import type { Request, Response } from "express";
 import session from "express-session";
 import { createClient } from "redis";
@@ -25,6 +24,7 @@ afterAll(() => server.stop());
 test("a session lives in connect-redis from its first visit to its end", async () => {
   const client = createClient({ url: server.url });
   await client.connect();
+  const { RedisStore } = await import("connect-redis");
   const store = new RedisStore({ client, prefix: "session:" });
   const secret = "a secret of this test";
   const sessions = session({ store, secret, resave: false, saveUninitialized: false });

@@ -1,6 +1,6 @@
-// A minimal Debian 12 in a folder, with this Node.js and its npm. Making and entering it needs root.
+// A minimal Debian 12 in a folder, with this Node.js, its npm, and libatomic, which Node.js needs. Making and entering it needs root.
 //
-// BASALT_LONG_DEBIAN names a folder that `debootstrap --variant=minbase bookworm` has filled before. It is then copied.
+// BASALT_LONG_DEBIAN names a folder that the same `debootstrap` command has filled before. It is then copied.
 import { cpSync, existsSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { checker, run } from "./programs";
@@ -15,7 +15,7 @@ export function makeDebianWithNode(root: string): void {
     const program = checker("debootstrap");
     const environment =
       program === "debootstrap" ? {} : { DEBOOTSTRAP_DIR: join(program, "../../share/debootstrap") };
-    run("/", [program, "--variant=minbase", "bookworm", root], environment);
+    run("/", [program, "--variant=minbase", "--include=libatomic1", "bookworm", root], environment);
   } else run("/", ["cp", "--archive", `${prepared}/.`, root]);
   cpSync(process.execPath, join(root, "opt/node/bin/node"));
   // conda-forge's Node.js finds its libraries beside it.

@@ -13,12 +13,9 @@ export const ENTRY = join(REPOSITORY, "build", "src", "cli", "main.js");
 /**
  * Most servers of tests end before optimized code pays off, and V8's optimizer would take a fifth of their CPU time.
  * So it waits twenty times as long as usual for a function to become hot. The long tests keep the usual setting.
- * Later versions of Node.js refuse this option.
  */
 const NODE_FLAGS =
-  process.env["BASALT_TEST_TIER"] !== "long" && process.version.startsWith("v20.")
-    ? ["--interrupt-budget=1300000"]
-    : [];
+  process.env["BASALT_TEST_TIER"] === "long" ? [] : ["--invocation-count-for-turbofan=60000"];
 
 export interface BasaltOptions {
   readonly directory: string;

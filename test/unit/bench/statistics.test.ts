@@ -27,8 +27,8 @@ describe("medians and quantiles", () => {
     expect(values).toEqual([3, 1, 2]);
   });
 
-  test("the median lies within the spread, with at most half of the values on each side", () => {
-    fc.assert(
+  test("the median lies within the spread, with at most half of the values on each side", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.double({ noNaN: true, min: -1e9, max: 1e9 }), { minLength: 1 }), (values) => {
         const figure = spread(values);
         expect(figure.count).toBe(values.length);

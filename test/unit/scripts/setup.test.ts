@@ -279,11 +279,11 @@ describe("a missing requirement is named in one sentence", () => {
   });
 
   test("a missing or outdated Node.js is refused with one sentence", () => {
-    program("node", "echo 18.19.0");
-    const needs = "Basalt needs Node.js 20 or later, but";
+    program("node", "echo 24.11.0");
+    const needs = "Basalt needs Node.js 26 or later, but";
     expect(setup()).toMatchObject({
       status: 1,
-      said: `${needs} \`node\` is 18.19.0. Install a later version first.\n`,
+      said: `${needs} \`node\` is 24.11.0. Install a later version first.\n`,
     });
     without("node");
     expect(setup()).toMatchObject({
@@ -335,6 +335,17 @@ test.each([
   expect(status).toBe(1);
   expect(said).toMatch(/^Basalt runs on Linux with glibc, on x86-64 or ARM64, but this is .*\n$/);
   expect(said).toContain(advice);
+});
+
+test("a package refuses an outdated Node.js before it loads any code", () => {
+  copyFileSync(join(REPOSITORY, "scripts/basalt"), join(checkout, "scripts/basalt"));
+  rmSync(join(checkout, "package-lock.json"));
+  file("old.js", `Object.defineProperty(process.versions, "node", { value: "24.11.0" })`);
+  const env = { PATH: process.env["PATH"], NODE_OPTIONS: "--require ./old.js" };
+  expect(spawnSync("scripts/basalt", ["serve"], { cwd: checkout, env, encoding: "utf8" })).toMatchObject({
+    status: 1,
+    stderr: "Basalt needs Node.js 26 or later, but this is 24.11.0. Install a later version first.\n",
+  });
 });
 
 test("a second setup waits for the first", () => {

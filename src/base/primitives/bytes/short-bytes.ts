@@ -89,7 +89,7 @@ export class WordCopier {
 export function writeText(text: ByteString, target: Buffer, at: number): void {
   const length = text.length;
   if (length > LOOP_TEXT_BYTES) {
-    // Without the length, Node 20 writes nothing if the buffer has room for 2 GiB or more. From 24 on, too great a length throws.
+    // Too great a length would throw.
     (target as Buffer & Latin1).latin1Write(text, at, Math.min(length, target.length - at));
   } else {
     for (let i = 0; i < length; i++) target[at + i] = text.charCodeAt(i);

@@ -129,7 +129,7 @@ export function interceptPort(server: Server, listener: PortListener): void {
     const [serveOther] = each.listeners("stream");
     assert(serveOther !== undefined, "gRPC listens for streams");
     each.removeAllListeners("stream");
-    each.on("stream", (stream, headers) => {
+    each.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
       listener.called(stream, headers, () => void Reflect.apply(serveOther, each, [stream, headers]));
     });
   }

@@ -1,9 +1,10 @@
-// The points and polygons of GEOSHAPE fields. JSTS compares them in a plane.
+// The points and polygons of GEOSHAPE fields. plane.ts compares them in a plane.
 //
 // On the sphere, an edge is a part of a great circle. The gnomonic projection makes these straight, but it shows only half of the sphere.
 // So a shape must fit into a circle of 30 degrees. If two such circles meet, both shapes lie within 90 degrees of either center.
 
 import type { ByteString } from "../../../base/primitives/index";
+import type * as Plane from "./plane";
 import { numberOf } from "./words";
 
 export const COORDINATE_SYSTEMS = ["SPHERICAL", "FLAT"] as const;
@@ -23,17 +24,6 @@ export interface Shape {
   readonly circle?: { readonly center: Point; readonly radius: number };
 }
 
-interface Geometry extends Readonly<
-  Record<"within" | "contains" | "intersects", (other: Geometry) => boolean>
-> {
-  isValid(): boolean;
-}
-
-/** The part of the package that is used. */
-interface Jsts {
-  readonly io: { readonly GeoJSONReader: new () => { read(geoJson: object): Geometry } };
-}
-
 /** A comparison cannot be interrupted. */
 const MAX = { points: 10_000, bytes: 512 * 1024, coordinate: 1e100 };
 const MAX_RADIUS = (29.9 * Math.PI) / 180;
@@ -43,7 +33,7 @@ const SHAPE = /^\s*(?:POINT\s*\(([^(),]*)\)|POLYGON\s*\((\s*\([^()]*\)(?:\s*,\s*
 /** Reads well-known text. Returns a sentence if that is no valid shape. */
 export function shapeOf(text: ByteString, system: CoordinateSystem): Shape | string {
   const shape = uncheckedShapeOf(text, system);
-  return typeof shape === "string" || geometryOf(shape, shape).isValid()
+  return typeof shape === "string" || plane().isValid(geometryOf(shape, shape))
     ? shape
     : "the polygon crosses itself, or has no area";
 }
@@ -74,10 +64,10 @@ export function relationTest(
   given: Shape,
 ): (shape: Shape) => boolean {
   const geometry = geometryOf(given, given);
-  const method = relation.toLowerCase() as Lowercase<typeof relation>;
+  const holds = plane().RELATION_TESTS[relation];
   const areApart = ({ circle: one }: Shape, { circle: other }: Shape): boolean =>
     one !== undefined && angleBetween(one.center, other!.center) > one.radius + other!.radius;
-  return (shape) => !areApart(shape, given) && geometryOf(shape, given)[method](geometry);
+  return (shape) => !areApart(shape, given) && holds(geometryOf(shape, given), geometry);
 }
 
 function extentOf(points: readonly Point[], axis: number): [low: number, high: number] {
@@ -100,15 +90,14 @@ function onSphere(rings: Shape["rings"]): Shape | string {
 }
 
 /** A shape on the sphere is projected onto the plane that touches the center of `origin`. */
-function geometryOf({ rings }: Shape, { circle }: Shape): Geometry {
-  // oxlint-disable-next-line typescript/no-require-imports -- Most indexes never need it, and a job cannot wait for `import()`.
-  const { io } = require("jsts") as Jsts;
+function geometryOf({ rings }: Shape, { circle }: Shape): Plane.Geometry {
   const flat = circle === undefined ? rings : rings.map((ring) => ring.map(projection(circle.center)));
-  const isPoint = flat[0]!.length === 1;
-  return new io.GeoJSONReader().read({
-    type: isPoint ? "Point" : "Polygon",
-    coordinates: isPoint ? flat[0]![0] : flat,
-  });
+  return plane().geometryOf(flat);
+}
+
+function plane(): typeof Plane {
+  // oxlint-disable-next-line typescript/no-require-imports -- Most indexes never need it, and a job cannot wait for `import()`.
+  return require("./plane") as typeof Plane;
 }
 
 function projection(center: Point): (point: Point) => Point {

@@ -49,7 +49,7 @@ export function regionOf(authorization: string | undefined): string | undefined 
 
 /** Checks all that needs neither the body nor the secret. */
 export function signatureOf(head: RequestHead, nowMs: number): Signature | DynamoError {
-  // The client chooses the names, and early releases of Node 20 give this object a prototype.
+  // The client chooses the names, so one may be `constructor`.
   const header = (name: string): string =>
     Object.hasOwn(head.headersDistinct, name) ? (head.headersDistinct[name] ?? []).join(",") : "";
   const authorization = header("authorization");

@@ -11,7 +11,6 @@ import { BusySet, assert } from "../../../base/primitives/index";
 import type { Clock, Tracer } from "../../../base/primitives/index";
 import type { CallStatistics } from "../../../base/observability/index";
 import type { Method, StatusName } from "./method";
-import { RESET_LIMITS, ResetBudget } from "./reset-budget";
 import { ServerCall, respondWithStatus, statusOfLogin } from "./server-call";
 import type { CallConnection, CallLimits, CallScope } from "./server-call";
 
@@ -69,7 +68,11 @@ export class GrpcServer {
     settings: { maxConcurrentStreams: STREAMS_PER_CONNECTION, maxHeaderListSize: MAX_HEADER_BYTES },
     // In MB. Node's own limit would reset streams without a status, so `heldBytes` is reached first.
     maxSessionMemory: (2 * CALL_LIMITS.heldBytes) / MiB,
-    ...RESET_LIMITS,
+    // A client resets the stream of each call that it cancels, or whose deadline it has missed. By default, Node ends a connection after
+    // 1,000 resets. These limits let a client reset all its open calls five times a second. The burst bounds memory: a reset stream makes
+    // room for the next one at once, but keeps about 5 KiB until the turn ends.
+    streamResetBurst: 5000,
+    streamResetRate: 5000,
   });
 
   constructor(
@@ -95,8 +98,7 @@ export class GrpcServer {
     this.http2.emit("connection", socket);
     const session = began;
     assert(session !== undefined, "a connection gets its session at once");
-    const resets = RESET_LIMITS === undefined ? new ResetBudget(this.scope.clock, session) : undefined;
-    const connection: Connection = { session, login, resets, hasWideWindows: false, failedLogins: 0 };
+    const connection: Connection = { session, login, hasWideWindows: false, failedLogins: 0 };
     this.sessions.add(session);
     session.on("close", () => this.sessions.delete(session));
     session.on("stream", (stream, headers) =>
@@ -120,7 +122,7 @@ export class GrpcServer {
 
   private called(connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
     const { scope } = this;
-    const { login, resets, session } = connection;
+    const { login, session } = connection;
     const method = this.methods.get(headers[":path"] ?? "");
     headers.host = headers[":authority"] ?? headers.host;
     const again = (): void => {
@@ -148,7 +150,6 @@ export class GrpcServer {
     if (Number.isNaN(timeoutMs))
       return this.refuse(stream, method, "INVALID_ARGUMENT", "grpc-timeout is malformed.");
     if (scope.calls.size >= scope.limits.openCalls) {
-      resets?.ended(resets.began(timeoutMs), false);
       return this.refuse(
         stream,
         method,

@@ -10,7 +10,6 @@ import type { Call, Method, StatusName } from "./method";
 import { fitsInto } from "../../listeners/index";
 import type { HeldLimit } from "../../listeners/index";
 import { PREFIX_BYTES, RequestReader } from "./request-reader";
-import type { ResetBudget } from "./reset-budget";
 
 export interface CallLimits extends HeldLimit {
   /** Of all connections together. */
@@ -33,7 +32,6 @@ export interface CallScope {
 /** The state that the calls of a connection share. */
 export interface CallConnection {
   readonly login: ApiLogin;
-  readonly resets: ResetBudget | undefined;
 }
 
 /** A call without a deadline waits this long for a leader. With a later deadline, it waits for the longer time at most. */
@@ -77,8 +75,6 @@ export class ServerCall implements Call {
   /** `ended`: the status is decided. The stream may still have bytes to send. */
   private phase: "receiving" | "serving" | "ended" = "receiving";
   private readonly beganMs: number;
-  /** From when on the client may reset the call because of its deadline. */
-  private readonly resetMs: number | undefined;
   /** Since when the call has been waiting for its client. */
   private waitsSinceMs: number;
   private readonly reader: RequestReader;
@@ -101,7 +97,6 @@ export class ServerCall implements Call {
     this.waitsSinceMs = scope.clock.monotonicMs();
     this.beganMs = this.waitsSinceMs;
     this.reader = new RequestReader(this, method.maxRequestBytes, (request) => this.received(request));
-    this.resetMs = connection.resets?.began(timeoutMs);
     scope.calls.add(this);
     stream.on("data", (chunk: Buffer) => {
       if (this.phase === "receiving") this.reader.take(chunk);
@@ -262,7 +257,6 @@ export class ServerCall implements Call {
     this.reader.clear();
     this.request = undefined;
     this.work = undefined;
-    this.connection.resets?.ended(this.resetMs, status === "CANCELLED" || status === "DEADLINE_EXCEEDED");
     statistics.record(this.method.path, status, this.waitsSinceMs - this.beganMs);
   }
 

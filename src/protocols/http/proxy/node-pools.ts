@@ -56,7 +56,8 @@ export class NodePools {
   private connector: buildConnector.connector;
 
   constructor(private readonly options: NodePoolOptions) {
-    const build = () => buildConnector({ ...options.tls, timeout: CONNECT_MS });
+    // A connection carries one request at a time, so closing it cancels no other.
+    const build = () => buildConnector({ ...options.tls, timeout: CONNECT_MS, allowH2: false });
     this.connector = build();
     options.tls.whenRenewed?.(() => {
       this.connector = build();
@@ -114,6 +115,7 @@ export class NodePools {
       name === WAITING ? MAX_WAITING : name === CONTROL ? CONTROL_CONNECTIONS : this.options.connections;
     const dispatcher = new Pool(url, {
       connections,
+      allowH2: false,
       connect: (target, done) => this.connector(target, done),
       keepAliveTimeout: IDLE_MS,
       keepAliveMaxTimeout: IDLE_MS,

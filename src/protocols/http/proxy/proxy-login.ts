@@ -61,19 +61,12 @@ function failureOf({ status, headers, body }: NodeAnswer): LoginFailure {
     return {
       failure: "unauthenticated",
       message,
-      retryAfterMs: 1000 * Number(headerOf(headers, "retry-after") ?? 1),
+      retryAfterMs: 1000 * Number(headers["retry-after"] ?? 1),
     };
   return {
     failure: status === 401 ? "unauthenticated" : status === 403 ? "forbidden" : "unavailable",
     message,
   };
-}
-
-export function headerOf(headers: NodeAnswer["headers"], name: string): string | undefined {
-  const at = headers.findIndex(
-    (each, index) => index % 2 === 0 && each.toString("latin1").toLowerCase() === name,
-  );
-  return at < 0 ? undefined : headers[at + 1]!.toString("latin1");
 }
 
 export function proxiedUserOf(given: IncomingHttpHeaders, remoteAddress: string): ProxiedUser | LoginFailure {

@@ -21,7 +21,7 @@ import { HttpError, HttpServer, LOGIN, callbackRoute, errorOfLogin, probeRoute }
 import type { Call, Route } from "../server/index";
 import { NodePools } from "./node-pools";
 import type { NodePoolOptions } from "./node-pools";
-import { CallerChecks, ProxyLogin, headerOf, proxiedUserOf } from "./proxy-login";
+import { CallerChecks, ProxyLogin, proxiedUserOf } from "./proxy-login";
 import type { ProxiedUser } from "./proxy-login";
 import { Relay } from "./relay";
 import type { NodeAnswer, RelayScope, RelayedRequest } from "./relay";
@@ -157,7 +157,7 @@ export class RouterProxy implements RelayScope {
 
   private passBack(call: ProxiedCall, { status, headers, body }: NodeAnswer, isRead: boolean): void {
     for (const name of status === 200 ? [] : PASSED_BACK) {
-      const value = headerOf(headers, name);
+      const value = headers[name];
       if (value !== undefined) call.response.setHeader(name, value);
     }
     this.replies.send(call, body, isRead, status);

@@ -27,8 +27,7 @@ export interface RelayedRequest {
 
 export interface NodeAnswer {
   readonly status: number;
-  /** Names and values. */
-  readonly headers: readonly Buffer[];
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Buffer;
 }
 
@@ -43,7 +42,7 @@ const MAX_TRIES = 3;
 const GRACE_MS = 2000;
 const RETRY_MS = 1000;
 
-export class Relay implements Dispatcher.DispatchHandlers {
+export class Relay implements Dispatcher.DispatchHandler {
   private readonly tried: string[] = [];
   private readonly startMs = performance.now();
   private timer: NodeJS.Timeout | undefined;
@@ -53,9 +52,9 @@ export class Relay implements Dispatcher.DispatchHandlers {
   // The current try.
   private pool: NodePool | undefined;
   /** Set when the request is about to leave. */
-  private abort: (() => void) | undefined;
+  private controller: Dispatcher.DispatchController | undefined;
   private status = 0;
-  private headers: Buffer[] = [];
+  private headers: NodeAnswer["headers"] = {};
   private chunks: Buffer[] = [];
 
   constructor(
@@ -78,11 +77,11 @@ export class Relay implements Dispatcher.DispatchHandlers {
         ? lost()
         : unavailable("No node has answered in time. The request has changed nothing."),
     );
-    this.abort?.();
+    this.controller?.abort(new Error("The request was cancelled."));
   }
 
   private get mayHaveRun(): boolean {
-    return this.abort !== undefined && !this.request.isRead;
+    return this.controller !== undefined && !this.request.isRead;
   }
 
   private send(): void {
@@ -103,29 +102,28 @@ export class Relay implements Dispatcher.DispatchHandlers {
     if (tried.push(url) > 1) scope.retriesTotal++;
     pool.open++;
     this.pool = pool;
-    this.abort = undefined;
+    this.controller = undefined;
     pool.dispatcher.dispatch({ method, path, headers, body }, this);
   }
 
-  onConnect(abort: () => void): void {
+  onRequestStart(controller: Dispatcher.DispatchController): void {
     // undici may want to send a request a second time.
-    if (this.isOver || this.abort !== undefined) abort();
-    else this.abort = abort;
+    if (this.isOver || this.controller !== undefined)
+      controller.abort(new Error("The request must not leave."));
+    else this.controller = controller;
   }
 
-  onHeaders(status: number, headers: Buffer[]): boolean {
+  onResponseStart(_: unknown, status: number, headers: NodeAnswer["headers"]): void {
     this.status = status;
     this.headers = headers;
     this.chunks = [];
-    return true;
   }
 
-  onData(chunk: Buffer): boolean {
+  onResponseData(_: unknown, chunk: Buffer): void {
     this.chunks.push(chunk);
-    return true;
   }
 
-  onComplete(): void {
+  onResponseEnd(): void {
     const { chunks, headers, status } = this;
     const answer = { status, headers, body: chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks) };
     this.pool!.open--;
@@ -136,7 +134,7 @@ export class Relay implements Dispatcher.DispatchHandlers {
     this.send();
   }
 
-  onError(): void {
+  onResponseError(): void {
     this.pool!.open--;
     if (this.isOver) return;
     this.scope.pools.failed(this.tried.at(-1)!);

@@ -34,7 +34,7 @@ class Core {
         return handle.close();
       }
       const isRedis = name.startsWith("redis");
-      const options = { handle, allowHalfOpen: isRedis, pauseOnCreate: !isRedis };
+      const options: object = { handle, allowHalfOpen: isRedis, pauseOnCreate: !isRedis };
       listener.emit("connection", new Socket(options));
     },
     answer: (question) => {

@@ -22,7 +22,7 @@ const RELOAD_EVERY_MS = 1000;
 
 /** `endpoint` is empty for AWS. `sent` hears of each piece of a large upload. */
 export function s3Client(endpoint: string, sent: (bytes: number) => void): S3Client {
-  // The client is pinned to a version that runs on Node 20. Its note about later ones would fill the log, which is JSON.
+  // The client warns when AWS's support for a version of Node.js nears its end. That note would break the log, which is JSON.
   process.env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] ??= "true";
   const client = new S3Client({
     // Other servers have no host name for each bucket, and most of them no regions.

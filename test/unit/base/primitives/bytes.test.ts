@@ -35,8 +35,8 @@ describe("big-endian integers", () => {
   ];
   test.each(widths)(
     "a %s survives a round trip, sorts like its number and leaves its neighbours alone",
-    (_, width, maxValue, put, get) => {
-      fc.assert(
+    async (_, width, maxValue, put, get) => {
+      await fc.assert(
         fc.property(edges(maxValue), edges(maxValue), (left, right) => {
           const bytes = Buffer.alloc(width + 2, 0xaa);
           put(bytes, 1, left);
@@ -55,8 +55,8 @@ describe("big-endian integers", () => {
 });
 
 describe("varints", () => {
-  test("a varint is written in its shortest form and read back", () => {
-    fc.assert(
+  test("a varint is written in its shortest form and read back", async () => {
+    await fc.assert(
       fc.property(edges(MAX_SAFE), (value) => {
         const bytes = Buffer.alloc(10, 0xaa);
         const end = putVarint(bytes, 1, value);
@@ -121,8 +121,8 @@ describe("ByteReader", () => {
 describe("ByteStrings", () => {
   const bytes = fc.uint8Array({ maxLength: 40 });
 
-  test("a ByteString holds any bytes and sorts like them", () => {
-    fc.assert(
+  test("a ByteString holds any bytes and sorts like them", async () => {
+    await fc.assert(
       fc.property(bytes, bytes, (left, right) => {
         const [leftBytes, rightBytes] = [Buffer.from(left), Buffer.from(right)];
         const leftText = byteString(leftBytes, 0, left.length);
@@ -134,8 +134,8 @@ describe("ByteStrings", () => {
     );
   });
 
-  test("the end of a prefix sorts above every string with that prefix and above no other string that follows it", () => {
-    fc.assert(
+  test("the end of a prefix sorts above every string with that prefix and above no other string that follows it", async () => {
+    await fc.assert(
       fc.property(bytes, bytes, (prefixBytes, restBytes) => {
         const prefix = byteString(Buffer.from(prefixBytes), 0, prefixBytes.length);
         const rest = byteString(Buffer.from(restBytes), 0, restBytes.length);

@@ -57,9 +57,9 @@ test("every hash agrees with the independently computed golden vectors", () => {
   }
 });
 
-test("slots and key hashes are the same for bytes and for ByteStrings", () => {
+test("slots and key hashes are the same for bytes and for ByteStrings", async () => {
   const alphabet = fc.constantFrom("{", "}", "a", "b", "\0", "\x7f", "\x80", "\xff");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: alphabet, maxLength: 24 }), (text) => {
       expect(ofBytes(slotOf, text)).toBe(slotOfString(text));
       expect(ofBytes(keyHash, text)).toBe(keyHashOfString(text));
@@ -68,8 +68,8 @@ test("slots and key hashes are the same for bytes and for ByteStrings", () => {
   );
 });
 
-test("a checksum can be computed in two parts", () => {
-  fc.assert(
+test("a checksum can be computed in two parts", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.nat(64), (bytes, cut) => {
       const middle = Math.min(cut, bytes.length);
       expect(crc32c(bytes, middle, bytes.length, crc32c(bytes, 0, middle))).toBe(crc32c(bytes));
@@ -77,8 +77,8 @@ test("a checksum can be computed in two parts", () => {
   );
 });
 
-test("the checksum of many bytes equals the one that is continued byte by byte", () => {
-  fc.assert(
+test("the checksum of many bytes equals the one that is continued byte by byte", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 250, maxLength: 600, size: "max" }), fc.nat(20), (all, start) => {
       const bytes = all.subarray(3);
       const end = bytes.length - 1;

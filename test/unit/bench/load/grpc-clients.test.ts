@@ -1,6 +1,6 @@
 // Tests the load generator for gRPC. Node's own HTTP/2 server takes the place of etcd.
 import { createServer } from "node:http2";
-import type { Http2Server, ServerHttp2Stream } from "node:http2";
+import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { GeneratorProcess } from "../../../../bench/load/index";
@@ -24,7 +24,7 @@ beforeEach(async () => {
   puts = [];
   refusedFrom = Infinity;
   server = createServer();
-  server.on("stream", (stream, headers) => {
+  server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
     const chunks: Buffer[] = [];
     stream.on("data", (chunk: Buffer) => chunks.push(chunk));
     stream.on("end", () => {

@@ -39,7 +39,7 @@ export class ScriptedServer {
     const parser = new CommandParser();
     this.sockets.add(socket);
     socket.on("error", () => socket.destroy());
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       parser.push(chunk);
       while (parser.next() === ParseStatus.command) {
         this.commands++;

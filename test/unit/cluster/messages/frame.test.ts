@@ -399,7 +399,7 @@ test("the schema describes what is written", () => {
   expect(bySchema(encodePart(Buffer.from("b"), true))).toEqual({ lastPart: Buffer.from("b") });
 });
 
-test("all messages survive, and so do frames that protobufjs has written with the schema", () => {
+test("all messages survive, and so do frames that protobufjs has written with the schema", async () => {
   const integer = fc.oneof(fc.nat(300), fc.maxSafeNat());
   const bytes = fc.option(fc.uint8Array({ maxLength: 300 }).map((array) => Buffer.from(array)));
   const entry = fc.record({ term: integer, index: integer, type: fc.constantFrom(0, 1, 2), data: bytes });
@@ -421,7 +421,7 @@ test("all messages survive, and so do frames that protobufjs has written with th
     })
     .map((fields) => Object.assign(new Message(0, 0), fields));
   const grouped = fc.record({ group: integer, message });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(grouped, { maxLength: 3 }), (messages) => {
       const frame = encodeRaftBatch({ sentMs: 1, echoMs: 2, wallMs: 3, messages });
       expect(decodeFrame(frame).messages).toEqual(messages);

@@ -1,5 +1,6 @@
 // Words in several scripts, and beside odd characters.
 import { toUtf8 } from "../../../../src/database/search/index";
+import { soundOf } from "../../../../src/database/search/language/text";
 import { formatTime, parseTime } from "../../../../src/database/search/language/times";
 import {
   isGap,
@@ -191,3 +192,7 @@ test.each([
   ["2023-13-01", "%F", null],
   ["soon", "%Y", null],
 ])("parsetime reads %s", (text, pattern, seconds) => expect(parseTime(text, pattern)).toBe(seconds));
+
+test("words keep the sounds that released indexes have stored", () => {
+  expect(["ramacher", "birbacher", "smith"].map(soundOf)).toEqual(["RMXR", "PRPXR", "SM0"]);
+});

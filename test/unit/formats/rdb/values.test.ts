@@ -107,8 +107,8 @@ describe("values of Redis", () => {
     expect(skipped.at).toBe(end);
   });
 
-  test("a damaged value gives an error or other elements, and never much more than its bytes", () => {
-    fc.assert(
+  test("a damaged value gives an error or other elements, and never much more than its bytes", async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...VALUES),
         fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { minLength: 1, maxLength: 4 }),
@@ -146,14 +146,14 @@ describe("values of Redis", () => {
 });
 
 describe("written parts", () => {
-  test("strings are read as they were written, compressed or not", () => {
+  test("strings are read as they were written, compressed or not", async () => {
     const repetitive = fc.string({ unit: fc.constantFrom("a", "b", "\xff"), maxLength: 3000 });
     const texts = fc.oneof(
       fc.string({ unit: "binary-ascii", maxLength: 200 }),
       fc.integer().map(String),
       repetitive,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(texts), fc.boolean(), (strings, compresses) => {
         const output = new RdbOutput(compresses);
         for (const text of strings) output.string(text);

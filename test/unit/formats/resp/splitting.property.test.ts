@@ -41,8 +41,8 @@ const piece = fc.oneof(
 const stream = fc.array(piece, { maxLength: 12 });
 const cuts = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 30 });
 
-test("a stream yields the same commands wherever it is cut, and nothing is left over", () => {
-  fc.assert(
+test("a stream yields the same commands wherever it is cut, and nothing is left over", async () => {
+  await fc.assert(
     fc.property(stream, cuts, (pieces, fractions) => {
       const whole = Buffer.concat(pieces.map((one) => one.stream));
       const chunks = cut(
@@ -57,8 +57,8 @@ test("a stream yields the same commands wherever it is cut, and nothing is left 
   );
 });
 
-test("a prefix of a stream yields its complete commands, and the other bytes are pending", () => {
-  fc.assert(
+test("a prefix of a stream yields its complete commands, and the other bytes are pending", async () => {
+  await fc.assert(
     fc.property(
       fc.array(command, { minLength: 1, maxLength: 6 }),
       cuts,
@@ -127,8 +127,8 @@ function write(writer: ReplyWriter, value: Reply): void {
   }
 }
 
-test("any reply that is written in RESP3 is read back, wherever the stream is cut", () => {
-  fc.assert(
+test("any reply that is written in RESP3 is read back, wherever the stream is cut", async () => {
+  await fc.assert(
     fc.property(fc.array(reply, { maxLength: 6 }), cuts, (values, fractions) => {
       const writer = new ReplyWriter(new OutputBlockPool());
       writer.protocol = 3;

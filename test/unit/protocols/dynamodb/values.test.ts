@@ -43,14 +43,14 @@ const { item } = fc.letrec<{ item: Record<string, unknown>; value: unknown }>((t
   ),
 }));
 
-test("an item has the JSON that JSON.stringify writes", () => {
+test("an item has the JSON that JSON.stringify writes", async () => {
   const agrees = fc.property(
     item.map((each) => checkedItem(each)),
     (checked) => {
       expect(itemJson("", checked)).toBe(Buffer.from(JSON.stringify(checked)).toString("latin1"));
     },
   );
-  fc.assert(agrees, RUNS);
+  await fc.assert(agrees, RUNS);
 });
 
 test("so has an item that just fits the buffer, or just does not", () => {
@@ -60,17 +60,17 @@ test("so has an item that just fits the buffer, or just does not", () => {
   }
 });
 
-test("names and strings count the bytes of their UTF-8", () => {
+test("names and strings count the bytes of their UTF-8", async () => {
   const agrees = fc.property(text, (S) => {
     expect(itemSize({ [S]: { S } })).toBe(2 * Buffer.byteLength(S));
   });
-  fc.assert(agrees, RUNS);
+  await fc.assert(agrees, RUNS);
 });
 
-test("a number has the same text, size and key with an exponent", () => {
+test("a number has the same text, size and key with an exponent", async () => {
   const agrees = fc.property(number, (plain) => {
     for (const each of [canonicalNumber, numberSize, sortableNumber])
       expect(each(plain)).toBe(each(`${plain}e0`));
   });
-  fc.assert(agrees, RUNS);
+  await fc.assert(agrees, RUNS);
 });

@@ -13,7 +13,6 @@ import { ApiLogin, Users } from "../../../../src/database/access/index";
 import type { ApiAccess } from "../../../../src/database/access/index";
 import { GrpcServer } from "../../../../src/protocols/grpc/server/grpc-server";
 import type { Call, Method } from "../../../../src/protocols/grpc/server/method";
-import { RESET_LIMITS } from "../../../../src/protocols/grpc/server/reset-budget";
 import { CallStatistics, createLogger } from "../../../../src/base/observability/index";
 import { ApiPort } from "../../../../src/protocols/listeners/index";
 import { SystemClock } from "../../../../src/server/process/event-loop";
@@ -42,7 +41,6 @@ async function start({
   stallMs = 60_000,
   strangerMs = 60_000,
   connections = 10,
-  clock = new SystemClock(),
   userFetch = undefined as ApiAccess["userFetch"],
 } = {}): Promise<void> {
   held = [];
@@ -75,7 +73,9 @@ async function start({
     logger,
     load() {
       loads++;
-      return Promise.resolve(new GrpcServer(methods, { clock, statistics: new CallStatistics(), limits }));
+      return Promise.resolve(
+        new GrpcServer(methods, { clock: new SystemClock(), statistics: new CallStatistics(), limits }),
+      );
     },
   });
   number = await port.listen("127.0.0.1", 0);
@@ -184,34 +184,6 @@ test("the work of a call is cancelled by its deadline, by its client, and by a l
   await eventually(() => cancelled === 3);
   for (const late of held) late.reply(Buffer.alloc(1));
   expect(await call(newSession(), "Echo")).toBe("OK");
-});
-
-test("calls that may have waited beyond their deadlines retire their connection in order, if Node's limit needs that", async () => {
-  const clock = new SystemClock();
-  let nowMs = 0;
-  clock.monotonicMs = (): number => nowMs;
-  await start({ clock });
-  const session = newSession();
-  const codes: number[] = [];
-  session.on("goaway", (code) => codes.push(code));
-  const patient = call(session, "Hold");
-  await eventually(() => held.length === 1);
-  const burst = (): Promise<string[]> =>
-    Promise.all(
-      Array.from({ length: 700 }, () => call(session, "Echo", HELLO, { ...LOGIN, "grpc-timeout": "9S" })),
-    );
-  for (let round = 0; round < 2; round++) await burst();
-  expect(codes).toEqual([]);
-  // The server cannot tell these pauses from its own, during which the client gives up.
-  for (let round = 0; round < 20 && !session.closed; round++) {
-    nowMs += 9000;
-    await burst();
-  }
-  held[0]!.reply(Buffer.alloc(1));
-  expect([codes[0], await patient]).toEqual([
-    RESET_LIMITS === undefined ? constants.NGHTTP2_NO_ERROR : undefined,
-    "OK",
-  ]);
 });
 
 test("calls and bytes are limited, small calls pass large ones, and what ends makes room", async () => {

@@ -13,10 +13,10 @@ test("descriptions have the frozen format", () => {
   }
 });
 
-test("a damaged, shortened or extended description is refused", () => {
+test("a damaged, shortened or extended description is refused", async () => {
   const refused = expect.objectContaining({ code: "SNAPSHOT_DESCRIPTION" });
   const sound = Buffer.from(readVectors().snapshotDescriptions[1]!.value, "hex");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(sound.length - 1), fc.nat(7), (at, bit) => {
       const damaged = Buffer.from(sound);
       damaged[at]! ^= 1 << bit;
@@ -27,8 +27,8 @@ test("a damaged, shortened or extended description is refused", () => {
   );
 });
 
-test("random bytes are refused", () => {
-  fc.assert(
+test("random bytes are refused", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       expect(() => decodeSnapshotDescription(bytes)).toThrow(
         expect.objectContaining({ code: "SNAPSHOT_DESCRIPTION" }),

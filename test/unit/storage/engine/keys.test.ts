@@ -65,8 +65,8 @@ describe("golden vectors", () => {
   });
 });
 
-test("a header key is the same when it is written as bytes, and yields its database and user key again", () => {
-  fc.assert(
+test("a header key is the same when it is written as bytes, and yields its database and user key again", async () => {
+  await fc.assert(
     fc.property(database, byteString, (db, userKey) => {
       const key = headerKey(db, userKey);
       const source = bytesOf(`?${userKey}?`);
@@ -78,8 +78,8 @@ test("a header key is the same when it is written as bytes, and yields its datab
   );
 });
 
-test("an element key yields its parts again and leads to its header", () => {
-  fc.assert(
+test("an element key yields its parts again and leads to its header", async () => {
+  await fc.assert(
     fc.property(
       database,
       byteString,
@@ -102,8 +102,8 @@ test("an element key yields its parts again and leads to its header", () => {
   );
 });
 
-test("the elements of one key never lie in the range of another key", () => {
-  fc.assert(
+test("the elements of one key never lie in the range of another key", async () => {
+  await fc.assert(
     fc.property(byteString, byteString, byteString, (left, right, subKey) => {
       fc.pre(left !== right);
       const version = versionBytes(1, 1);
@@ -114,8 +114,8 @@ test("the elements of one key never lie in the range of another key", () => {
   );
 });
 
-test("the range of a database holds exactly its own rows", () => {
-  fc.assert(
+test("the range of a database holds exactly its own rows", async () => {
+  await fc.assert(
     fc.property(database, database, byteString, (db, other, userKey) => {
       for (const space of [Space.header, Space.element]) {
         const { lower, upper } = databaseRange(space, db);
@@ -129,8 +129,8 @@ test("the range of a database holds exactly its own rows", () => {
   );
 });
 
-test("integers survive the way into a string and back", () => {
-  fc.assert(
+test("integers survive the way into a string and back", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 0xffff_ffff }), (value) => {
       expect(getU32String("?" + u32String(value), 1)).toBe(value);
       expect(u16String(value & 0xffff)).toBe(u32String(value & 0xffff).slice(2));

@@ -22,9 +22,9 @@ const record = fc.oneof(
   fc.record({ kind: fc.constant(LogRecord.configuration), group, bytes }),
 );
 
-test("a batch decodes to the records written to it, even after it was reused", () => {
+test("a batch decodes to the records written to it, even after it was reused", async () => {
   const batch = new LogBatch();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(record, { maxLength: 60 }), (records) => {
       batch.clear();
       expect(batch.isEmpty).toBe(true);

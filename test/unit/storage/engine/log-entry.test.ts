@@ -20,8 +20,8 @@ const entries = fc.record({
 });
 const groups = fc.integer({ min: 0, max: 0xffff_ffff });
 
-test("a log entry is read back, and refused if it is damaged, cut short or found under another key", () => {
-  fc.assert(
+test("a log entry is read back, and refused if it is damaged, cut short or found under another key", async () => {
+  await fc.assert(
     fc.property(groups, entries, fc.nat(), (group, entry, position) => {
       const row = encodeLogEntry(group, entry);
       expect(decodeLogEntry(group, entry.index, row)).toEqual(entry);

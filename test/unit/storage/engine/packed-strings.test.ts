@@ -17,12 +17,12 @@ test("packed strings have the frozen format", () => {
   expect(hex(packString("a".repeat(20_000)).slice(0, 4))).toBe("a09c0161");
 });
 
-test("strings of every length survive packing", () => {
+test("strings of every length survive packing", async () => {
   const lengths = fc.oneof(fc.nat(200), fc.constantFrom(127, 128, 16_383, 16_384, 70_000));
   const texts = fc.array(
     fc.tuple(lengths, fc.nat(255)).map(([length, byte]) => String.fromCharCode(byte).repeat(length)),
   );
-  fc.assert(fc.property(texts, (all) => expect(unpackStrings(packStrings(all))).toEqual(all)));
+  await fc.assert(fc.property(texts, (all) => expect(unpackStrings(packStrings(all))).toEqual(all)));
 });
 
 test("a cursor gives the places between strings, for insertions and removals", () => {

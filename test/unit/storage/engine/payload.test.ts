@@ -65,8 +65,8 @@ const operation: fc.Arbitrary<TestOperation> = fc.oneof(
   fc.tuple(text, text).map(([lower, upper]) => removeRange(lower, upper)),
 );
 
-test("a payload is read back, and refused wherever it is cut short", () => {
-  fc.assert(
+test("a payload is read back, and refused wherever it is cut short", async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { minLength: 1, maxLength: 8 }), fc.nat(), (operations, cut) => {
       const payload = payloadOf(operations, {
         term: 3,

@@ -66,8 +66,8 @@ const headers = fc.record({
   rest: fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes).toString("latin1")),
 });
 
-test("a value header is read back from bytes and from strings, and refused wherever it is cut short", () => {
-  fc.assert(
+test("a value header is read back from bytes and from strings, and refused wherever it is cut short", async () => {
+  await fc.assert(
     fc.property(headers, (header) => {
       const { type, encoding, expiryMs, versionMs, versionCounter, length, rest } = header;
       const target = Buffer.alloc(VALUE_HEADER_MAX_BYTES + 1);
@@ -92,11 +92,11 @@ test("a value header is read back from bytes and from strings, and refused where
   );
 });
 
-test("the decoders for bytes and for strings agree on any input", () => {
+test("the decoders for bytes and for strings agree on any input", async () => {
   const row = fc.tuple(fc.constantFrom(0, 1, 2), fc.uint8Array({ maxLength: 40 })).map(([format, bytes]) => {
     return String.fromCharCode(format, ...bytes);
   });
-  fc.assert(
+  await fc.assert(
     fc.property(row, (bytes) => {
       const fromText = outcome(() => decodeValueHeader(bytes));
       const fromBytes = outcome(() => readFromBytes(bytes));
@@ -109,8 +109,8 @@ test("the decoders for bytes and for strings agree on any input", () => {
   );
 });
 
-test("encoded versions sort by time and then by counter", () => {
-  fc.assert(
+test("encoded versions sort by time and then by counter", async () => {
+  await fc.assert(
     fc.property(fc.tuple(headers, headers), ([left, right]) => {
       const order = left.versionMs - right.versionMs || left.versionCounter - right.versionCounter;
       const [leftBytes, rightBytes] = [left, right].map(({ versionMs, versionCounter }) =>
