@@ -19,3 +19,4 @@ export type { NodeLinksOptions } from "./node-links-options";
 export { CLIENT_OPTIONS, MAX_MESSAGE_BYTES } from "./transport/peer-service";
 export { openGrpcPort } from "./transport/peer-port";
 export { channelCredentials } from "./transport/tls";
+export { allowTlsToAddresses } from "./transport/tls-to-addresses";

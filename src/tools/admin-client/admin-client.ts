@@ -11,6 +11,7 @@ import {
   CLIENT_OPTIONS,
   NODE_HEADER,
   adminSchemas,
+  allowTlsToAddresses,
   channelCredentials,
 } from "../../cluster/peers/index";
 import type { ClusterSecrets } from "../../cluster/peers/index";
@@ -49,6 +50,7 @@ export class AdminClient {
   constructor(protected readonly options: AdminClientOptions) {
     const { tls, authority, login } = options;
     const { "grpc.ssl_target_name_override": _, ...checkingNames } = CLIENT_OPTIONS;
+    if (authority !== undefined) allowTlsToAddresses();
     this.calls =
       authority === undefined
         ? new AdminCalls(options, channelCredentials(tls))

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { Etcd3, Range } from "etcd3";
 import type { MirrorUrl } from "../../../base/config/index";
+import { allowTlsToAddresses } from "../../../cluster/peers/index";
 import { CALL_MS, KEPT_VERSIONS } from "./mirror-store";
 import type { MirrorEntry, MirrorStore } from "./mirror-store";
 
@@ -31,6 +32,7 @@ export class EtcdStore implements MirrorStore {
 
   constructor(private readonly url: MirrorUrl) {
     this.prefix = url.path.replace(/\/+$/, "") || "/basalt";
+    if (url.scheme === "etcds") allowTlsToAddresses();
   }
 
   addVersion(entry: MirrorEntry): Promise<void> {

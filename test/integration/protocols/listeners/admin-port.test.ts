@@ -117,6 +117,10 @@ test("a node with a secret asks for it, and errors name TLS only if the port has
   expect(await administer(node, "status", "--tls-ca", cert, "--cluster-secret", "hush")).toEqual(
     ran(0, /is healthy/),
   );
+  const unnamed = ["--address", addressOf(node, "admin").replace("127.0.0.1", "[::ffff:127.0.0.1]")];
+  expect(await runBasalt("status", ...unnamed, "--tls-ca", cert)).toEqual(
+    ran(1, /does not match certificate/),
+  );
   for (const address of [addressOf(node, "redis"), `127.0.0.1:${await freePort()}`])
     expect(await runBasalt("status", "--address", address)).toEqual(
       ran(1, /^(?!.*TLS)No node answers.*--grpc-port/),
