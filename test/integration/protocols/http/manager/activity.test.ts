@@ -76,7 +76,11 @@ test("a use of a key counts once, through whichever node and in whatever way it 
     }
   };
   const load = Promise.all(connections.map(use));
-  const { keys, uses_per_second } = await admin.manager.hotKeys().finally(() => {
+  // The watch of two seconds cuts through a round of each connection, so it must see three of them.
+  const { keys, uses_per_second } = await eventually(WAIT_MS, "the clients are too slow", async () => {
+    const seen = await admin.manager.hotKeys();
+    return seen.uses_per_second >= 8 * 1.5 * connections.length ? seen : undefined;
+  }).finally(() => {
     isWatching = false;
   });
   await load;
