@@ -8,13 +8,11 @@ import { buildSync } from "esbuild";
 const ALWAYS_KEPT = /\/package\.json$|\.(proto|wasm)$|\/[^/]*(licen[cs]e|notice|copying)[^/]*$/i;
 
 /** Returns a test for absolute paths of files in `node_modules`. */
-export function loadedFiles(root: string, dependencies: readonly string[]): (path: string) => boolean {
+export function loadedFiles(root: string): (path: string) => boolean {
   const modules = readdirSync(join(root, "build/src"), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".js") && !name.endsWith("-bundle.js"))
     .map((name) => `./build/src/${name}`);
-  const contents = [...modules, ...dependencies]
-    .map((name) => `require(${JSON.stringify(name)});`)
-    .join("\n");
+  const contents = modules.map((name) => `require(${JSON.stringify(name)});`).join("\n");
   // A package may have other files for the versions of Node.js that can require an ES module.
   const inputs = [[], ["module-sync"]].flatMap((conditions) => {
     const { metafile } = buildSync({

@@ -123,10 +123,7 @@ function makeMainPackage(folder: string, source: Manifest, platformFolder: strin
       recursive: true,
       filter: (path) => !path.endsWith(".map"),
     });
-  const isLoaded = loadedFiles(
-    ROOT,
-    needed.map(([name]) => name),
-  );
+  const isLoaded = loadedFiles(ROOT);
   const options = {
     recursive: true,
     filter: (path: string) => isLoaded(path) || statSync(path).isDirectory(),

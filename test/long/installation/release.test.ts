@@ -26,6 +26,9 @@ const SESSION = String.raw`
   ask "JSON.SET book $ '"'{"title":"Kings","place":[1,2]}'"'"
   ask 'FT.SEARCH books "king=>[KNN 1 @place $near]" NOCONTENT PARAMS 2 near 12345678 DIALECT 2'
   ask "JSON.GET book '"'$[?(@ =~ "^K")]'"'"
+  ask 'FT.CREATE areas PREFIX 1 area SCHEMA shape GEOSHAPE FLAT'
+  ask 'HSET area shape "POINT(1 1)"'
+  ask 'FT.SEARCH areas "@shape:[WITHIN $in]" NOCONTENT PARAMS 2 in "POLYGON((0 0, 3 0, 0 3, 0 0))" DIALECT 3'
   until basalt archive status | grep 'The window is from'; do ((SECONDS < 100)); sleep 0.2; done
   basalt restore /tmp/archive --at latest --dir /tmp/restored
   kill -TERM $!
@@ -39,7 +42,7 @@ const SESSION = String.raw`
   basalt serve --no-such-option || echo "refused with $?"
   cd /usr/local/lib/node_modules/@basalt-db/server
   node -e 'require(".").start().then((db) => db.reset().then(db.stop))'
-  node -e 'for (const name in require("./package.json").dependencies) require(name)'
+  node -e 'for (const name in require("./package.json").dependencies) if (name !== "jsts") require(name)'
   cd node_modules/@basalt-db/server-*
   for library in lib/*; do test -s "licenses/$(basename "$library").txt"; done
   ls licenses`;
@@ -68,6 +71,7 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
   reportLine(`- from the package to the first PONG: ${elapsedMs} ms`);
   expect(said).toContain("\n[3]\n");
   expect(said).toContain("\n*2\n:1\n$4\nbook\n");
+  expect(said).toContain("\n*2\n:1\n$4\narea\n");
   expect(said).toContain('\n["Kings"]\n');
   expect(said).toContain("Restored 1 shard");
   expect(said).toContain("<title>Basalt</title>");
