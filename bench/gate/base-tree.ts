@@ -37,15 +37,15 @@ export class BaseTree {
   /** `workingTree` is the directory of the working tree, which is already built. */
   constructor(private readonly workingTree: string) {}
 
-  /** Checks out and builds a revision. Returns its commit. */
-  async build(revision: string): Promise<string> {
+  /** Checks out and builds a revision. Returns its commit. `variables` are for its setup, each as NAME=VALUE. */
+  async build(revision: string, variables: readonly string[] = []): Promise<string> {
     const name = ["rev-parse", "--verify", "--end-of-options", `${revision}^{commit}`];
     const commit = (await this.run("git", name, this.workingTree)).trim();
     const archive = 'set -o pipefail; git archive "$1" | tar -x -C "$2"';
     await this.run("bash", ["-c", archive, "archive", commit, this.root], this.workingTree);
     this.linkPackages();
     await this.copyAddon(commit);
-    await this.run("bash", [join(this.root, "scripts/setup")], this.root);
+    await this.run("env", [...variables, "bash", join(this.root, "scripts/setup")], this.root);
     return commit;
   }
 

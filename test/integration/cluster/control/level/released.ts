@@ -20,6 +20,7 @@ export async function buildRelease(level: ReleasedLevel): Promise<Release> {
   if (built !== undefined)
     return { entry: entryIn(join(built, COMMITS[level])), remove: () => Promise.resolve() };
   const tree = new BaseTree(REPOSITORY);
-  await tree.build(COMMITS[level]);
+  // With GCC 16, the search of levels 6 and 9 fails, because it casts a number beyond the range of an integer. So they get Debian's compiler.
+  await tree.build(COMMITS[level], ["CXX=/usr/bin/g++"]);
   return { entry: entryIn(tree.root), remove: () => tree.stop() };
 }
