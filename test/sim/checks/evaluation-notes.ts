@@ -78,10 +78,11 @@ export class EvaluationNotes {
     around(views, "pin", (pin, ready) => {
       // The view judges expiry by the time of this call, so views of one state have the order of their calls.
       const [operation, count] = [this.pinning, this.numbers.next()];
-      const overtaking: { readonly lock: KeyLock; readonly before: Order }[] = [];
+      const overtaking: { readonly lock: KeyLock; readonly before: Order; readonly committed: number }[] = [];
       const locked = (lock: KeyLock): void => {
-        if (operation !== undefined && changesKeyOf(lock, operation))
-          overtaking.push({ lock, before: this.order(evaluator.releasedSequence, false) });
+        if (operation === undefined || !changesKeyOf(lock, operation)) return;
+        const before = this.order(evaluator.releasedSequence, false);
+        overtaking.push({ lock, before, committed: evaluator.overlay.committedSequence });
       };
       locks.listeners.add(locked);
       pin((view) => {
@@ -95,6 +96,9 @@ export class EvaluationNotes {
           );
           const isLater = missed !== undefined && missed.before.sequence <= appliedSequence;
           operation.order = isLater ? missed.before : { ...this.order(appliedSequence, true), count };
+          // It also comes before the batches that it lacks, although they were committed before that transaction's lock.
+          if (isLater && missed.committed > appliedSequence)
+            operation.order = { ...missed.before, sequence: appliedSequence, committed: true };
         }
         ready(view);
       });
