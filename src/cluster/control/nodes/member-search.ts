@@ -9,6 +9,7 @@
 import { BasaltError, IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
 import type { Introduction } from "../../peers/index";
 import type { Needs } from "../cluster-scope";
+import { NEW_MEMBER } from "./node-row";
 import type { NodeRow } from "./node-row";
 
 export interface MemberSearchOptions extends Needs<
@@ -16,6 +17,8 @@ export interface MemberSearchOptions extends Needs<
 > {
   /** "" until this node belongs to a cluster. */
   readonly clusterId: () => string;
+  /** The incarnation of each first member. */
+  readonly founders: () => ReadonlyMap<number, number>;
   /** Introduces this node. Rejects with a BasaltError. */
   readonly meet: (address: string) => Promise<Introduction>;
   /** The next connection to the member uses this address. */
@@ -38,10 +41,13 @@ export class MemberSearch extends Periodic {
     super(options.scheduler, FIRST_MS, IDLE_POLL_MS);
   }
 
-  /** The members to which this node is connected. */
+  /** The members to which this node is connected. If it has missed the first entries of group 1, it has no rows for the founders. */
   get connected(): KnownNode[] {
-    const { directory, isConnected } = this.options;
-    return [...directory.nodes.values()]
+    const { directory, founders, isConnected } = this.options;
+    const withoutRows = [...founders()]
+      .filter(([node]) => !directory.nodes.has(node))
+      .map(([node, incarnation]) => ({ ...NEW_MEMBER, node, incarnation, redisAddress: "" }));
+    return [...directory.nodes.values(), ...withoutRows]
       .filter(({ node }) => isConnected(node))
       .map((row) => ({ ...row, address: directory.latestAddressOf(row.node) }));
   }

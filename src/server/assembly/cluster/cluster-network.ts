@@ -84,6 +84,7 @@ export class ClusterNetwork {
     this.search = new MemberSearch({
       ...options,
       clusterId: () => this.clusterId,
+      founders: () => this.founders,
       meet: (address) => this.links.introduce(address, "meet", this.introduction),
       dial: (node, address) => this.dial(node, address),
       isBanned: (row) => options.bans.has(row),
