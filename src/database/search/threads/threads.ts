@@ -2,6 +2,7 @@
 // A query that uses up its turn begins again on a spare thread, with a snapshot of that moment. So it delays no other job any further.
 
 import { join } from "node:path";
+import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { RingQueue, errorText } from "../../../base/primitives/index";
 import type { Scheduler } from "../../../base/primitives/index";
@@ -127,6 +128,8 @@ class EngineWorker {
   private start(): Worker {
     const { budget, place, turnMs } = this.settings;
     const isSpare = turnMs === Infinity;
+    // The option of `scripts/node` would override the limit below. V8 reads it only when it creates a heap, so the node's own stays limited.
+    setFlagsFromString("--max-semi-space-size=0");
     const worker = new Worker(join(__dirname, "thread-main.js"), {
       workerData: this.settings,
       resourceLimits: {

@@ -1,8 +1,11 @@
 // The heap of a search thread, and its crash.
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { HeapWatch } from "../../../../src/database/search/threads/heap-watch";
 import { workerThreads } from "../../../../src/database/search/threads/threads";
 import { searchBudget } from "../../../../src/database/search/threads/budget";
+import { REPOSITORY } from "../../../support/processes/basalt-process";
 
 const BUDGET = searchBudget(0);
 
@@ -28,4 +31,18 @@ test("the job of a thread that crashes ends with the reason", async () => {
     message: "out of memory",
   });
   await thread.stop();
+});
+
+test("with the server's options for V8, a thread's young generation keeps to the budget", () => {
+  const file = JSON.stringify(require.resolve("../../../../src/database/search/threads/threads"));
+  const script = `
+    process.once("worker", (worker) => worker.once("online", async () => {
+      const { heap_size_limit: bytes } = await worker.getHeapStatistics();
+      console.log(String(bytes - worker.resourceLimits.maxOldGenerationSizeMb * 2 ** 20));
+      await thread.stop();
+    }));
+    const [thread] = require(${file}).workerThreads(${JSON.stringify(BUDGET)}).all;
+    thread.call("chore", {}, () => {});`;
+  const youngBytes = execFileSync(join(REPOSITORY, "scripts/node"), ["-e", script], { encoding: "utf8" });
+  expect(Number(youngBytes)).toBe(BUDGET.youngHeapBytes);
 });
