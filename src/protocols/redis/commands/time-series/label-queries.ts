@@ -25,7 +25,7 @@ import { MGET_OPTIONS, MRANGE_OPTIONS, queryOf, readOptionsOf } from "./range-op
 import type { ReadOptions } from "./range-options";
 import { eachRow, spanOf } from "./range-reads";
 import type { RangeQuery } from "./range-reads";
-import { addOpenBucket, checkBucketCount } from "./reads";
+import { addOpenBucket, bucketCheck } from "./reads";
 import { eachReducedRow } from "./reduced-rows";
 import type { GroupRead } from "./reduced-rows";
 import { writeLabels, writeRows, writeSampleOrNothing } from "./replies";
@@ -105,10 +105,10 @@ export function mranging(name: string, isReversed: boolean): DataEvaluation {
     const { latest, shownLabels } = options;
     const query = queryOf(args, 1, options, isReversed);
     const matches = yield* readableMatches(search, name, options);
-    if (options.reportsEmpty === true)
-      yield* eachSeries(search, matches, { latest }, (series, _, oldestMs) =>
-        checkBucketCount(series, oldestMs, query),
-      );
+    if (options.reportsEmpty === true) {
+      const check = bucketCheck(query, matches.length);
+      yield* eachSeries(search, matches, { latest }, (series, _, oldestMs) => check(series, oldestMs));
+    }
     if (options.grouping !== undefined) return yield* replyWithGroups(search, matches, options, query);
     writeCount(reply, matches.length);
     const needs = { labels: shownLabels !== undefined, latest, query };

@@ -24,6 +24,8 @@ import { append } from "./series-edits";
 
 /** Empty buckets cost time although nothing is stored for them. */
 const MAX_FILLED_BUCKETS = 10_000_000;
+/** With GROUPBY, a thousand series of two samples could otherwise work for hours before the first row is sent. */
+const MAX_EMPTY_BUCKETS_OF_QUERY = 100_000_000;
 
 /** For LATEST: gives this copy of a destination the sample of its open bucket. */
 export function* addOpenBucket({ server }: DataContext, series: Series, find: SeriesFinder): Steps {
@@ -33,16 +35,26 @@ export function* addOpenBucket({ server }: DataContext, series: Series, find: Se
     append(series, sample.timeMs, sample.value);
 }
 
-/** Refuses a query that would report too many empty buckets. `oldestMs` is the limit of the retention before `addOpenBucket`. */
-export function* checkBucketCount(
-  series: Series,
-  oldestMs: number,
+/** The check of one query, which refuses it if its series would report too many empty buckets. `oldestMs` is the limit of the retention before `addOpenBucket`. */
+export function bucketCheck(
   { aggregation, fromMs, maxRows = Infinity, toMs }: RangeQuery,
-): Steps {
-  if (aggregation?.reportsEmpty !== true || maxRows <= MAX_FILLED_BUCKETS) return;
-  const firstMs = Math.max(fromMs, (yield* firstTimeOf(series, oldestMs)) ?? toMs);
-  if (Math.min(toMs, series.newest?.timeMs ?? 0) - firstMs > MAX_FILLED_BUCKETS * aggregation.durationMs)
-    throw seriesError(`EMPTY would report more than ${MAX_FILLED_BUCKETS} buckets`);
+  seriesCount: number,
+): (series: Series, oldestMs: number) => Steps {
+  const isSmall = maxRows <= MAX_FILLED_BUCKETS && maxRows * seriesCount <= MAX_EMPTY_BUCKETS_OF_QUERY;
+  let emptyBuckets = 0;
+  return function* (series, oldestMs) {
+    if (aggregation?.reportsEmpty !== true || isSmall) return;
+    const firstMs = Math.max(fromMs, (yield* firstTimeOf(series, oldestMs)) ?? toMs);
+    const spanMs = Math.min(toMs, series.newest?.timeMs ?? 0) - firstMs;
+    const buckets = Math.min(maxRows, spanMs / aggregation.durationMs);
+    if (buckets > MAX_FILLED_BUCKETS)
+      throw seriesError(`EMPTY would report more than ${MAX_FILLED_BUCKETS} buckets`);
+    emptyBuckets += Math.max(0, buckets - series.count);
+    if (emptyBuckets > MAX_EMPTY_BUCKETS_OF_QUERY)
+      throw seriesError(
+        `EMPTY would report more than ${MAX_EMPTY_BUCKETS_OF_QUERY} empty buckets in all series`,
+      );
+  };
 }
 
 function* firstTimeOf(series: Series, oldestMs: number): Steps<number | undefined> {
@@ -68,7 +80,7 @@ export function ranging(isReversed: boolean): (context: DataContext) => Steps {
     const series = yield* seriesToRead(context);
     const { oldestLiveMs } = series;
     if (options.latest === true) yield* addOpenBucket(context, series, (key) => otherSeries(context, key));
-    yield* checkBucketCount(series, oldestLiveMs, query);
+    yield* bucketCheck(query, 1)(series, oldestLiveMs);
     yield* writeRows(reply, (visit) => eachRow(series, oldestLiveMs, query, visit));
   };
 }

@@ -119,3 +119,17 @@ test("the limit of EMPTY counts from samples that would expire with the open buc
   const lines = `TS.RANGE d ${options}; TS.REVRANGE d ${options}; TS.MRANGE ${options} FILTER a=b`;
   expect(ask(client, lines)).toEqual(Array(3).fill(expect.stringContaining("more than 10000000 buckets")));
 });
+
+test("the empty buckets of all series of a query have a limit together", () => {
+  const client = new RedisNode().connect();
+  for (let at = 0; at < 12; at++) ask(client, `TS.ADD s${at} 0 1 LABELS a b; TS.ADD s${at} 9000000 2`);
+  const query = (count: string) =>
+    `TS.MRANGE - + ${count}AGGREGATION sum 1 EMPTY FILTER a=b GROUPBY a REDUCE sum`;
+  const refusal = expect.stringContaining("more than 100000000 empty buckets in all series");
+  expect(ask(client, `${query("")}; ${query("COUNT 8500000 ")}`)).toEqual([refusal, refusal]);
+  const rows = [
+    [0, "12"],
+    [1, "0"],
+  ];
+  expect(ask(client, query("COUNT 2 "))).toEqual([[["a=b", [], rows]]]);
+});
