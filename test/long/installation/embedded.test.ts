@@ -5,7 +5,7 @@ import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
 import { run } from "./programs";
 
-const TOOLS = "jest@30 vitest@3 ioredis@6 bullmq@6 typescript@5 @types/node@20".split(" ");
+const TOOLS = "jest@30 vitest@5 ioredis@6 bullmq@6 typescript@7 @types/node@26".split(" ");
 /** In the order of the page. */
 const EXAMPLES = ["counter.test.js", "queue.test.mts", "failover.test.mjs"];
 const MISUSE = `import { start } from "@basalt-db/server";

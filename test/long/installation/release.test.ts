@@ -1,6 +1,5 @@
 // Installs the package of `npm run release` on a Debian 12 that has only Node.js, and no network. Needs root.
 import { cpSync, existsSync } from "node:fs";
-import { machine } from "node:os";
 import { join } from "node:path";
 import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { REPOSITORY, temporaryDirectory } from "../../support/processes/basalt-process";
@@ -55,16 +54,12 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
   makeDebianWithNode(root);
   for (const tool of ["g++", "cc", "make", "python3"])
     expect(existsSync(join(root, "usr/bin", tool))).toBe(false);
-  // A package needs the C++ library of the compiler that has built it, which may be newer than Debian's.
-  const library = run("/", ["g++", "-print-file-name=libstdc++.so.6"]).trim();
-  run("/", [
-    "cp",
-    "--remove-destination",
-    library,
-    join(root, `usr/lib/${machine()}-linux-gnu/libstdc++.so.6`),
-  ]);
   expect(run("/", ["find", root, "-name", "librocksdb*", "-o", "-name", "liblua*"])).toBe("");
-  cpSync(run(REPOSITORY, ["npm", "run", "--silent", "release"]).trim(), join(root, "release.tgz"));
+  // A package needs the C++ library of its compiler. So, as the manual advises, the system's own builds it, in a fresh clone.
+  const clone = join(directory.path, "clone");
+  run("/", ["git", "clone", "--quiet", REPOSITORY, clone]);
+  const packed = run(clone, ["npm", "run", "--silent", "release"], { CXX: "/usr/bin/g++" }).trim();
+  cpSync(packed, join(root, "release.tgz"));
 
   const said = runInDebian(root, SESSION, { hasNetwork: false });
   const elapsedMs = Number(/first PONG after (\d+) ms/.exec(said)?.[1]);
