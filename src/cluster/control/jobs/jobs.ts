@@ -229,6 +229,8 @@ export class Jobs {
   private async startAll(leading: Leading): Promise<void> {
     const { table, runs } = leading;
     for (;;) {
+      // The disk may have failed since the election, and would refuse the next read.
+      table.tenure.check();
       for (const { id, state } of table.jobs.values()) {
         if (state !== "running" || runs.has(id)) continue;
         const run = new JobRun(this.options, table, id);
