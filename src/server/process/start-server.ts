@@ -24,6 +24,7 @@ import { TableScrubber } from "./disks/table-scrubber";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadIntroduce, loadNetwork, meetingPortOf } from "./grpc-network";
 import { checkStart } from "./start-check";
+import { shrinkBufferPool } from "./memory/buffer-pool";
 import { memoryShares } from "./memory/memory-budget";
 import { governorOf } from "./memory/process-memory";
 import { startMetricsServer } from "./metrics/metrics-server";
@@ -93,6 +94,7 @@ export async function startServer(
   tuning: NodeTuning = {},
   follow?: Follow,
 ): Promise<RunningNode> {
+  shrinkBufferPool();
   const config = { ...given, maxClients: clientsThatFit(given, logger) };
   const tracer = await loadTracer(config, logger);
   const clock = new SystemClock();

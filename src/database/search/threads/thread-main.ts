@@ -9,6 +9,9 @@ import type { ThreadSettings } from "./threads";
 /** The heap is looked at after this many milliseconds of work, and when the thread has been idle for a while. */
 const TIDY_MS = { working: 10, idle: 2000 };
 
+// A short answer is cut from a shared block, and is sent with all of it. Node's own blocks have 64 KiB.
+Buffer.poolSize = 8 * 1024;
+
 const { budget, place, turnMs } = workerData as ThreadSettings;
 const heap = new HeapWatch(budget, place);
 const engine = new Engine(budget, turnMs, heap);
