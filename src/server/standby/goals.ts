@@ -63,14 +63,18 @@ export function nextGoal(
   // Not even a new start may take the standby back.
   if (spans.indexOf(wanted.span) < spans.indexOf(own ?? continuing[0]!)) return undefined;
   if (own === undefined) return { reason: OUT_OF_WINDOW };
-  const loss = window.losses?.find(({ shard, history, first, last, toMs = Infinity }) => {
-    const position = positions.get(shard) ?? { history, index: 0 };
-    const isAhead = last > position.index && first <= (own.shards[shard]?.lastIndex ?? 0);
-    // No base will follow a hole in a history that was given up.
-    const isPassed = toMs < wanted.ms || !continuing.includes(wanted.span);
-    return history === position.history && isAhead && isPassed;
-  });
-  if (loss !== undefined) return lostFiles(loss.shard);
+  const lossIn = ({ shards }: Span): Break | undefined => {
+    const loss = window.losses?.find(({ shard, history, first, last, toMs = Infinity }) => {
+      const position = positions.get(shard) ?? { history, index: 0 };
+      const isAhead = last > position.index && first <= (shards[shard]?.lastIndex ?? 0);
+      // No base will follow a hole in a history that was given up.
+      const isPassed = toMs < wanted.ms || !continuing.includes(wanted.span);
+      return history === position.history && isAhead && isPassed;
+    });
+    return loss && lostFiles(loss.shard);
+  };
+  const lost = lossIn(own);
+  if (lost !== undefined) return lost;
   if (wanted.span === own) return wanted.ms > momentMs ? wanted : undefined;
   // A later span no longer names the shards that were removed in this one.
   const next = spans[spans.indexOf(own) + 1]!;
@@ -83,7 +87,7 @@ export function nextGoal(
   if (!continuing.includes(next)) return { reason: NEW_HISTORY };
   // A new era begins a span, too, but the logs go on.
   if (eraOf(next.toMs) <= eraOf(own.toMs)) return { reason: GAP };
-  return next === wanted.span ? wanted : { span: next, ms: next.toMs };
+  return lossIn(next) ?? (next === wanted.span ? wanted : { span: next, ms: next.toMs });
 }
 
 /**

@@ -152,3 +152,20 @@ test("it starts again for entries that the store lacks although the window names
   const withNewShard = { ...at(600), positions: new Map() };
   expect((await breakInStore(files, window, withNewShard, goal))?.reason).toMatch(/lost files of shard 1/);
 });
+
+describe("the store has lost the first entries of a new era", () => {
+  const loss = { shard: 1, history: 0, first: 101, last: 120, fromMs: 600 };
+  const era = { ...span(ERA_MS + 700, ERA_MS + 800), shards: { 1: { history: 0, lastIndex: 130 } } };
+
+  test("the standby starts again if that history was given up, because no base will follow", () => {
+    const window = windowOf([span(100, 600), era, span(ERA_MS + 850, ERA_MS + 900, 7)], [loss]);
+    expect(next(window, at(500))).toBe(600);
+    expect(next(window, at(600, 100))).toMatch(/lost files of shard 1/);
+  });
+
+  test("or if a base follows them in a later era", () => {
+    const latest = { ...era, fromMs: 2 * ERA_MS + 850, toMs: 2 * ERA_MS + 900 };
+    const window = windowOf([span(100, 600), era, latest], [{ ...loss, toMs: 2 * ERA_MS + 860 }]);
+    expect(next(window, at(600, 100))).toMatch(/lost files of shard 1/);
+  });
+});
