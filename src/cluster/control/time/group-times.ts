@@ -53,6 +53,8 @@ export class GroupTimes extends Periodic implements Eras {
   /** The node's time minus the monotonic clock, at the last look. */
   private anchorMs: number | undefined;
   private lastEra = { era: 0, sinceMs: -Infinity };
+  /** The last era into which all groups of this process were taken together. */
+  private sharedEra = 0;
 
   constructor(private readonly options: GroupTimesOptions) {
     super(options.scheduler, POLL_MS, IDLE_POLL_MS);
@@ -79,7 +81,8 @@ export class GroupTimes extends Periodic implements Eras {
     const { hlc } = evaluator;
     hlc.observe(era * ERA_MS, 0);
     this.heal(evaluator);
-    if (eraOf(hlc.ms) <= era || !isOneMachine()) return;
+    if (eraOf(hlc.ms) <= Math.min(era, this.sharedEra) || !isOneMachine()) return;
+    this.sharedEra = eraOf(hlc.ms);
     // The other groups follow at once. Otherwise their next writes would come before this group's earlier ones in the archive.
     for (const { evaluator: other } of groups().filter((each) => each.evaluator.hlc.eraMs < hlc.eraMs)) {
       this.heal(other);

@@ -2,6 +2,7 @@
 import { ERA_MS, eraOf } from "../../../../src/base/primitives/index";
 import { ERAS, GroupTimes } from "../../../../src/cluster/control/time/group-times";
 import type { GroupTimesOptions } from "../../../../src/cluster/control/time/group-times";
+import type { Evaluator } from "../../../../src/database/kv/index";
 import { HybridClock } from "../../../../src/database/kv/hybrid-clock";
 
 const START_MS = 1_800_000_000_000;
@@ -42,7 +43,7 @@ function machine(leadsMs: readonly number[], given: Partial<GroupTimesOptions> =
     for (let second = 0; second < seconds; second++, state.nowMs += 1000) times["poll"]();
     return groups.map(({ evaluator }) => eraOf(evaluator.hlc.ms));
   };
-  return { state, times, pass };
+  return { state, times, pass, evaluators: groups.map(({ evaluator }) => evaluator as unknown as Evaluator) };
 }
 
 test("one era heals all shards, also if the first was not ahead", () => {
@@ -74,4 +75,19 @@ test("the correction of a clock that was behind does not age the data from befor
   pass(1);
   expect(ERAS.decode(state.row!)).toEqual([START_MS]);
   expect(times.stampAt(START_MS + 1)).toBe(ERA_MS + START_MS + 1);
+});
+
+test("a shard that leads before group 1 has applied the row of an era follows with the next election", () => {
+  const { state, times, evaluators } = machine([ERA_MS, 0]);
+  const [first, second] = evaluators;
+  times.catchUp(second!);
+  state.row = ERAS.encode([START_MS]);
+  times.catchUp(first!);
+  expect(eraOf(second!.hlc.ms)).toBe(1);
+});
+
+test("all shards follow the operator's reset at once", () => {
+  const { times, evaluators } = machine([0, 0]);
+  void times.reset();
+  expect(evaluators.map(({ hlc }) => eraOf(hlc.ms))).toEqual([1, 1]);
 });
