@@ -10,6 +10,7 @@ import { ReferenceServer } from "../../../compat/reference-server";
 import { TypedClient } from "../../../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "../../../support/processes/basalt-process";
 import { CuttingProxy } from "../../../support/processes/cutting-proxy";
+import { freePorts } from "../../../support/processes/free-ports";
 import { ImportRun } from "../../../support/processes/transfer-run";
 import { runnerOf } from "../../../unit/cli/runner";
 
@@ -196,13 +197,15 @@ test("a lost reply may hide an error, so neither this run nor a later one report
 }, 30_000);
 
 test("all masters of a Redis Cluster are copied, but not while slots move", async () => {
+  // By default, the bus takes a port that nobody has reserved.
+  const [firstBus, secondBus] = (await freePorts(2)).map(String);
   const [first, second] = [
-    await source("--cluster-enabled", "yes"),
-    await source("--cluster-enabled", "yes"),
+    await source("--cluster-enabled", "yes", "--cluster-port", firstBus!),
+    await source("--cluster-enabled", "yes", "--cluster-port", secondBus!),
   ];
   await first.redis.call("CLUSTER", "ADDSLOTSRANGE", "0", "8000");
   await second.redis.call("CLUSTER", "ADDSLOTSRANGE", "8001", "16383");
-  await first.redis.call("CLUSTER", "MEET", "127.0.0.1", String(second.proxy.port));
+  await first.redis.call("CLUSTER", "MEET", "127.0.0.1", String(second.proxy.port), secondBus!);
   while ((await first.redis.call("SET", "b", "first")).value !== "OK") await sleep(20);
   while ((await second.redis.call("SET", "a", "second")).value !== "OK") await sleep(20);
   expect(await new Import(first.url).code).toBe(0);
