@@ -1,5 +1,5 @@
-// Node.js cuts short buffers from a shared block, and one that lives on keeps the whole block. With the usual 64 KiB, a thousand clients that
-// waited in BLPOP or MULTI took 55 MB, which no limit counted.
+// Node.js cuts short buffers from a shared block, and one that lives on keeps the whole block. So each client that waits in BLPOP or MULTI
+// could hold 64 KiB, which no limit counts (perf-reports/runtime.md#a-smaller-pool-of-buffers).
 
 const BLOCK_BYTES = 8 * 1024;
 
