@@ -17,6 +17,8 @@ interface Attached {
 }
 
 export interface Intercepted {
+  /** The node that is asked. */
+  readonly node: number;
   readonly request: ForwardedRequest;
   /** Undefined on the way to the leader. */
   readonly answer: ForwardAnswer | undefined;
@@ -57,7 +59,7 @@ export class InProcessForwarding implements ForwardingTransport {
     unanswered.add(answer);
     const lose = (): void => answer({ kind: "unknown" });
     const carry = (given: ForwardAnswer | undefined, pass: () => void): void =>
-      this.intercept === undefined ? pass() : this.intercept({ request, answer: given, pass, lose });
+      this.intercept === undefined ? pass() : this.intercept({ node, request, answer: given, pass, lose });
     this.scheduler.atTurnEnd("evaluate", () => {
       if (unanswered.has(answer))
         carry(undefined, () => receiver.serve(request, (given) => carry(given, () => answer(given))));

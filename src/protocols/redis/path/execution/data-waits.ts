@@ -27,13 +27,16 @@ export class DataWaits {
     this.suspend(command, (resume) => blocked.waitHere(wait, resume));
   }
 
-  /** The command has found nothing on node `to`, which leads. */
+  /** The command has found nothing on node `to`. */
   beginAt(to: number, command: Command, wait: RemoteWait): void {
     const { client } = this;
     if (client.missedKey !== undefined) return client.missedKey();
-    const forwarder = client.server.forwarder!;
+    const { server, site } = client;
+    const forwarder = server.forwarder!;
     this.beginElsewhere(command, wait, (answered) => {
-      forwarder.awaitData(to, client.site, client, answered);
+      // The answer may come from a receipt. A leader that was replaced may stay silent.
+      if (site.leader !== 0 && site.leader !== to) return server.scheduler.after(0, () => answered());
+      forwarder.awaitData(to, site, client, answered);
       return () => forwarder.stopAwaiting(client.id);
     });
   }

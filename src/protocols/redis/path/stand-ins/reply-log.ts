@@ -16,6 +16,7 @@ import type {
   Sender,
 } from "../../../../database/dispatch/index";
 import type { Evaluator, Session, Site } from "../../../../database/kv/index";
+import { foundNothing } from "../../blocking/key-wait";
 import type { Client, ReceiptRules } from "../client";
 import { ERR_REPLY_LOST } from "../../dispatch-errors";
 import type { Command } from "../../table/context";
@@ -104,7 +105,8 @@ export class ReplyLog implements ReceiptRules {
 
   /** The present command has run, and its evaluation is about to finish. A read may have deleted an expired key, but it can run again. */
   evaluated(command: Command, session: Session, evaluator: Evaluator): void {
-    if (!session.fits || this.client.awaited !== undefined) return;
+    const { awaited } = this.client;
+    if (!session.fits || (awaited !== undefined && !session.hasWritten)) return;
     const present = this.expected.peek();
     if (present?.receipts === undefined || present.sender === undefined) return;
     const { receipts, request, sender } = present;
@@ -114,6 +116,9 @@ export class ReplyLog implements ReceiptRules {
     for (let each = this.unlogged.shift(); each !== undefined; each = this.unlogged.shift())
       receipts.add(sender, each);
     this.unloggedBytes = 0;
+    // Others can see the consumer of a waiting XREADGROUP. So its client must wait, and not hear that it has not run.
+    if (awaited !== undefined)
+      return receipts.add(sender, this.receiptOf(present, `-${foundNothing(awaited)}\r\n`));
     receipts.add(sender, this.receiptOf(present, this.replyUpTo(MAX_RECEIPT_BYTES) ?? LOST_REPLY));
     this.isLogged = true;
   }

@@ -209,6 +209,53 @@ test("a blocked client turns to the next leader although the last one stays sile
   expect(client.taken()).toEqual([["l", "a"]]);
 });
 
+describe("if the answer is lost that an XREADGROUP has created its consumer and must wait", () => {
+  const SERVED = [[["s", [["1-0", ["f", "v"]]]]]];
+
+  function reading(): { cluster: RedisCluster; client: ClusterClient; answers: Intercepted[] } {
+    const { cluster, client } = ledBy1("a stand-in");
+    cluster.connect(1).call("XGROUP", "CREATE", "s", "g", "0", "MKSTREAM");
+    const held = holding(cluster, "answers");
+    client.send("XREADGROUP", "GROUP", "g", "c", "BLOCK", 0, "STREAMS", "s", ">");
+    cluster.pass(200);
+    return { cluster, client, answers: held() };
+  }
+
+  function served(cluster: RedisCluster, client: ClusterClient): Reply[] {
+    cluster.pass(4 * ELECTION_MS);
+    cluster.connect(3).call("XADD", "s", "1-0", "f", "v");
+    cluster.pass(200);
+    return client.taken();
+  }
+
+  test("it outlasts ten seconds without a leader, and is not said not to have run", () => {
+    const { cluster, client, answers } = reading();
+    cluster.forwarding.intercept = ({ answer, pass, request }) => {
+      pass();
+      if (answer === undefined || request.isInquiry !== true) return;
+      for (const id of [1, 2, 3]) cluster.hosts.isolate(id);
+      cluster.forwarding.detach(1);
+    };
+    for (const answer of answers) answer.lose();
+    cluster.pass(12_000);
+    expect(client.taken()).toEqual([]);
+    cluster.hosts.heal();
+    cluster.lead(3);
+    expect(served(cluster, client)).toEqual(SERVED);
+  });
+
+  test.each(FAILURES)("it gets the next entry if %s, although only the leader answers", (_name, fail) => {
+    const { cluster, client, answers } = reading();
+    cluster.forwarding.intercept = ({ node, pass }) => {
+      if (cluster.node(node).evaluator.available) pass();
+    };
+    fail(cluster);
+    cluster.pass(4 * ELECTION_MS);
+    for (const answer of answers) answer.lose();
+    expect(served(cluster, client)).toEqual(SERVED);
+  });
+});
+
 test("a request that waits on the leader is cancelled by its inquiry", () => {
   const { cluster, client } = ledBy1("a stand-in");
   const { evaluator } = cluster.node(1);
