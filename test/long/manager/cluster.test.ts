@@ -108,11 +108,13 @@ test("shards have about their keys, and the charts count each request once", asy
     return Math.abs(keys / KEYS.length - 1) < 0.15;
   });
   const redis = await redisAt(nodes[3]!);
+  const sinceMs = Date.now();
   for (const key of KEYS.slice(0, 1000)) await redis.send("GET", key);
   await pause(4500);
+  const seconds = Math.ceil((Date.now() - sinceMs) / 1000) + 1;
   const { samples } = await admins[0]!.ok<{ samples: { requests_per_second: number; nodes: number }[] }>(
     "GET",
-    "/metrics/history?seconds=5",
+    `/metrics/history?seconds=${seconds}`,
   );
   expect(samples.at(-1)).toMatchObject({ nodes: 4 });
   expect(Math.abs(samples.reduce((sum, each) => sum + each.requests_per_second, 0) - 1000)).toBeLessThan(200);
