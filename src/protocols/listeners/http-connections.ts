@@ -57,7 +57,7 @@ export class HttpConnections<Login extends PortLogin> {
   /** It never listens. */
   readonly server: Server;
   private readonly bySocket = new Map<Socket, HttpConnection<Login>>();
-  private readonly stallChecks: NodeJS.Timeout;
+  private stallChecks: NodeJS.Timeout | undefined;
   private heldBytes = 0;
 
   constructor(
@@ -79,15 +79,10 @@ export class HttpConnections<Login extends PortLogin> {
       const connection = this.of(request);
       if (connection !== undefined) requested(request, response, connection);
     });
-    // Node enforces the time for a request only from this event on.
-    if (requestMs > 0) this.server.emit("listening");
-    this.stallChecks = setInterval(() => {
-      for (const connection of this.bySocket.values())
-        if (connection.hasStalled()) connection.socket.destroy();
-    }, stallMs).unref();
   }
 
   serve(socket: Socket, login: Login): void {
+    if (this.stallChecks === undefined) this.beginChecks();
     const connection = new HttpConnection(socket, login);
     this.bySocket.set(socket, connection);
     socket.once("close", () => {
@@ -134,6 +129,20 @@ export class HttpConnections<Login extends PortLogin> {
     clearInterval(this.stallChecks);
     for (let ms = 0; ms < STOP_MS && isBusy(); ms += STOP_POLL_MS) await sleep(STOP_POLL_MS);
     this.server.close();
+  }
+
+  /** The checks end when there are no connections, because they would wake an idle node. */
+  private beginChecks(): void {
+    // Node enforces the time for a request from this event until `close`.
+    if (this.limits.requestMs > 0) this.server.emit("listening");
+    this.stallChecks = setInterval(() => {
+      for (const connection of this.bySocket.values())
+        if (connection.hasStalled()) connection.socket.destroy();
+      if (this.bySocket.size > 0) return;
+      clearInterval(this.stallChecks);
+      this.stallChecks = undefined;
+      this.server.close();
+    }, this.limits.stallMs).unref();
   }
 
   private hold(connection: HttpConnection<Login>, bytes: number): void {
