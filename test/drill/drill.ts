@@ -250,8 +250,8 @@ export class Drill {
     const client = await cluster.connect(await cluster.leader());
     for (const load of this.earlierLoads) expectNone(await lostWrites(client, load));
     await this.healthy();
-    await cluster.raft("check").catch((error: Error & { stdout?: string }) => {
-      throw new Error(`The copies of the shards were not found equal.\n${error.stdout}${error.message}`);
+    await cluster.raft("check").catch((error: Error) => {
+      throw new Error(`The copies of the shards were not found equal.\n${error.message}`);
     });
     record.checked("shards whose three copies are equal at the end", SHARDS);
   }

@@ -73,7 +73,15 @@ test("an empty node joins a group of a million keys while clients write", async 
       await cluster.caughtUp(4, JOIN_MS);
     });
     expect(broken).toEqual([]);
-    expect(await cluster.raft("check")).toMatch(/All replicas are the same/);
+    // The balancer adds shards for the new node, and one that is just being created cannot be compared.
+    const check = await eventually(JOIN_MS, "not all replicas can be compared", () =>
+      cluster.raft("check").catch((error: Error) => {
+        if (error.message.includes("DIFFER")) throw error;
+        process.stdout.write(error.message);
+        return undefined;
+      }),
+    );
+    expect(check).toMatch(/All replicas are the same/);
   });
 });
 

@@ -262,7 +262,10 @@ export class ProcessCluster {
   async administer(...words: readonly string[]): Promise<string> {
     const { address } = this.member(await this.leader());
     const program = [ENTRY, ...words, "--address", address];
-    const { stdout } = await promisify(execFile)(process.execPath, program, { timeout: START_MS });
+    const running = promisify(execFile)(process.execPath, program, { timeout: START_MS });
+    const { stdout } = await running.catch((error: Error & { stdout: string }) => {
+      throw Object.assign(error, { message: error.message + error.stdout });
+    });
     return stdout;
   }
 
