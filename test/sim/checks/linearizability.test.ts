@@ -184,3 +184,25 @@ test("a history without an order is described by the first reply that cannot be 
     text: `no order of the commands explains this reply: #${wrong.id} db0 LPOP l => nil (expected for example 2)`,
   });
 });
+
+describe("in a crowd, a read is hinted first although it sees a key expire", () => {
+  function history(lateReturns: number, earlyReply: string): Operation[] {
+    const operations = [
+      operation(1, 0, 1, "SET a 1 PX 50", "OK", 1000),
+      operation(2, 2, lateReturns, "GET a", "nil", 1100),
+      ...Array.from({ length: 20 }, (_, at) => operation(4 + at, 2, 100, "GET b", "nil", 1100)),
+      operation(3, 10, 11, "GET a", earlyReply, 1010),
+    ];
+    const hint = { group: 1, epoch: 1, sequence: 1, committed: false, survived: true };
+    return operations.map((each, count) => ({ ...each, order: { ...hint, count, wrote: count === 0 } }));
+  }
+
+  test("an order is found if it overlaps the read with the earlier time", () => {
+    expect(checkLinearizability(history(100, "1"), EMPTY_STATE, 100).ok).toBe(true);
+  });
+
+  test("none is found if the key has come back, or has a wrong value", () => {
+    expect(checkLinearizability(history(5, "1"), EMPTY_STATE, 100).ok).toBe(false);
+    expect(checkLinearizability(history(100, "2"), EMPTY_STATE, 100).ok).toBe(false);
+  });
+});

@@ -16,7 +16,8 @@
 //
 // An operation without a reply may take effect once within its interval, or not at all. The order in which the server
 // evaluated the operations is only a hint about what to try first. With it, a correct history is confirmed without
-// searching.
+// searching. But a read that has seen a key expire may be hinted before one with an earlier time, which has still found that key.
+// With many clients, the search would never get back to that choice. So a second search lets the earlier reads go first there.
 import { assert } from "../../../src/base/primitives/index";
 import { applyOperation } from "../reference/model";
 import { EMPTY_STATE, stateText } from "../reference/state";
@@ -61,7 +62,7 @@ interface Frame {
    * The possible next moves, most likely first. A number n >= 0 runs the next operation of process n. A negative number
    * n skips the next operation of process -n - 1.
    */
-  readonly choices: readonly number[];
+  choices: readonly number[];
   next: number;
   /** The process that this frame's current choice advanced. */
   moved: number;
@@ -72,7 +73,14 @@ export function checkLinearizability(
   start: State = EMPTY_STATE,
   maxConfigurations = DEFAULT_MAX_CONFIGURATIONS,
 ): Verdict {
-  return new Search(operations, maxConfigurations).run(start);
+  const first = new Search(operations, maxConfigurations, false).run(start);
+  if (first.ok || first.searched <= maxConfigurations) return first;
+  const second = new Search(operations, maxConfigurations, true).run(start);
+  return second.ok ? second : first;
+}
+
+function isAnsweredRead({ order, reply, watchSet }: Operation): boolean {
+  return order?.wrote === false && reply !== undefined && watchSet === undefined;
 }
 
 class Search {
@@ -90,6 +98,7 @@ class Search {
   constructor(
     operations: readonly Operation[],
     private readonly maxConfigurations: number,
+    private readonly defersExpiry: boolean,
   ) {
     const byProcess = new Map<number, Operation[]>();
     let total = 0;
@@ -221,6 +230,8 @@ class Search {
           this.noteStuck(operation, outcome.reply);
           continue;
         }
+        const changesKeys = outcome.state.values !== state.values;
+        if (this.defersExpiry && changesKeys && this.defer(frame, operation)) continue;
         state = outcome.state;
       }
       this.places[at]!++;
@@ -232,6 +243,21 @@ class Search {
       return this.frame(state, operation);
     }
     return undefined;
+  }
+
+  /** If the current choice is a read, the reads with earlier times get ahead of it. Returns whether there are any. */
+  private defer(frame: Frame, operation: Operation): boolean {
+    if (!isAnsweredRead(operation)) return false;
+    const { nowMs = 0 } = operation;
+    const left = frame.choices.slice(frame.next - 1);
+    const earlier = left.filter((choice) => {
+      const other = this.operationOf(choice);
+      return isAnsweredRead(other) && (other.nowMs ?? nowMs) < nowMs;
+    });
+    if (earlier.length === 0) return false;
+    frame.choices = [...earlier, ...left.filter((choice) => !earlier.includes(choice))];
+    frame.next = 0;
+    return true;
   }
 
   private noteStuck(operation: Operation, expected: string): void {
