@@ -20,10 +20,10 @@ std::chrono::nanoseconds ThreadCpuTime() {
 
 }  // namespace
 
-Pace::Pace(const RestPerWork* rest_per_work, double haste) : rest_per_work_(rest_per_work), haste_(haste) { BeginStep(); }
+Pace::Pace(const RestPerWork* rest_per_work) : rest_per_work_(rest_per_work) { BeginStep(); }
 
 void Pace::GiveWay() {
-  const double rest_per_work = rest_per_work_->load(std::memory_order_relaxed) / haste_;
+  const double rest_per_work = rest_per_work_->load(std::memory_order_relaxed);
   if (rest_per_work == 0 || std::chrono::steady_clock::now() - step_start_ < kPacedStep) return;
   const std::chrono::duration<double> work = ThreadCpuTime() - cpu_at_start_;
   std::this_thread::sleep_for(std::min(rest_per_work * work, kLongestRest));

@@ -12,8 +12,7 @@ using RestPerWork = std::atomic<double>;
 /** Belongs to the thread that has created it. */
 class Pace {
  public:
-  /** With a `haste` of 2, rests are half as long. */
-  explicit Pace(const RestPerWork* rest_per_work, double haste = 1);
+  explicit Pace(const RestPerWork* rest_per_work);
 
   /** Call this often, and without a lock. After half a millisecond of work, it sleeps. Waits for the disk are no work. */
   void GiveWay();
@@ -22,7 +21,6 @@ class Pace {
   void BeginStep();
 
   const RestPerWork* const rest_per_work_;
-  const double haste_;
   std::chrono::steady_clock::time_point step_start_;
   std::chrono::nanoseconds cpu_at_start_;
 };

@@ -10,8 +10,6 @@ namespace {
 
 /** Neighbouring rows have their values anywhere, and a disk is fast only if it has many reads to do at once. */
 constexpr int kRowsReadAhead = 128;
-/** Until the work is done, clients pay for a second read of each value (perf-reports/rows.md). */
-constexpr double kHaste = 2;
 
 thread_local InliningScope* inlining_scope = nullptr;
 
@@ -41,7 +39,7 @@ class InliningFilterFactory : public rocksdb::CompactionFilterFactory {
 
 InliningScope::InliningScope(rocksdb::DB* database, rocksdb::ColumnFamilyHandle* family, const Segments* segments,
                              const RestPerWork* rest_per_work, std::function<bool()> should_stop)
-    : database_(database), family_(family), segments_(segments), should_stop_(std::move(should_stop)), pace_(rest_per_work, kHaste) {
+    : database_(database), family_(family), segments_(segments), should_stop_(std::move(should_stop)), pace_(rest_per_work) {
   inlining_scope = this;
 }
 
