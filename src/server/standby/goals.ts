@@ -100,6 +100,8 @@ export async function breakInStore(
   { groups, positions }: StandbyProgress & { readonly groups: readonly number[] },
   { span, ms }: Goal,
 ): Promise<Break | undefined> {
+  // A shard that was removed between two eras may have changed after its last archived entry.
+  if (groups.some((each) => positions.has(each) && !(each in span.shards))) return { reason: GAP };
   for (const shard of groups.filter((each) => each in span.shards)) {
     const { history = 0, index = 0 } = positions.get(shard) ?? { history: span.shards[shard]!.history };
     const { holes } = chainOf(await listingOf(files, shard), window, shard, history);

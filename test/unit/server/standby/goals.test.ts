@@ -153,6 +153,18 @@ test("it starts again for entries that the store lacks although the window names
   expect((await breakInStore(files, window, withNewShard, goal))?.reason).toMatch(/lost files of shard 1/);
 });
 
+test("it starts again if a shard was removed between two eras, because its log has no known end", async () => {
+  const files = new ArchiveFiles(new MemoryObjects(new Map()), "/a");
+  const later = span(ERA_MS + 700, ERA_MS + 900);
+  const [window, goal] = [windowOf([span(100, 600), later]), { span: later, ms: later.toMs }];
+  const position = at(600, 100).positions.get(1)!;
+  const place = { momentMs: 600, groups: [1, 2], positions: new Map([[1, position]]) };
+  // A new shard may have no end yet.
+  expect(await breakInStore(files, window, place, goal)).toBeUndefined();
+  place.positions.set(2, position);
+  expect((await breakInStore(files, window, place, goal))?.reason).toMatch(/has a gap/);
+});
+
 describe("the store has lost the first entries of a new era", () => {
   const loss = { shard: 1, history: 0, first: 101, last: 120, fromMs: 600 };
   const era = { ...span(ERA_MS + 700, ERA_MS + 800), shards: { 1: { history: 0, lastIndex: 130 } } };
