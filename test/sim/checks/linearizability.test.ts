@@ -206,3 +206,17 @@ describe("in a crowd, a read is hinted first although it sees a key expire", () 
     expect(checkLinearizability(history(100, "2"), EMPTY_STATE, 100).ok).toBe(false);
   });
 });
+
+test("in a crowd, a read that sees a key expire finds its place between two writes with earlier times", () => {
+  const hint = { group: 1, epoch: 1, sequence: 1, committed: false, survived: true };
+  const operations = [
+    operation(1, 0, 1, "SET a 1 PX 50", "OK", 1000),
+    operation(2, 2, 100, "GET a", "nil", 1100),
+    ...Array.from({ length: 20 }, (_, at) => operation(5 + at, 2, 100, "GET b", "nil", 1100)),
+    operation(3, 2, 100, "APPEND a 2", ":2", 1010),
+    operation(4, 2, 100, "SET a 33", "OK", 1020),
+  ].map((each, count) => ({ ...each, order: { ...hint, count, wrote: each.words[0] !== "GET" } }));
+  const { order } = checkLinearizability(operations, EMPTY_STATE, 100);
+  const onKey = order.map((each) => each.operation.words).filter((words) => words[1] === "a");
+  expect(onKey.map(([name]) => name)).toEqual(["SET", "APPEND", "GET", "SET"]);
+});

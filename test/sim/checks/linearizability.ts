@@ -16,8 +16,8 @@
 //
 // An operation without a reply may take effect once within its interval, or not at all. The order in which the server
 // evaluated the operations is only a hint about what to try first. With it, a correct history is confirmed without
-// searching. But a read that has seen a key expire may be hinted before one with an earlier time, which has still found that key.
-// With many clients, the search would never get back to that choice. So a second search lets the earlier reads go first there.
+// searching. But a read that has seen a key expire may be hinted before an operation with an earlier time, which has still found that key.
+// With many clients, the search would never get back to that choice. So a second search tries such a read later.
 import { assert } from "../../../src/base/primitives/index";
 import { applyOperation } from "../reference/model";
 import { EMPTY_STATE, stateText } from "../reference/state";
@@ -77,10 +77,6 @@ export function checkLinearizability(
   if (first.ok || first.searched <= maxConfigurations) return first;
   const second = new Search(operations, maxConfigurations, true).run(start);
   return second.ok ? second : first;
-}
-
-function isAnsweredRead({ order, reply, watchSet }: Operation): boolean {
-  return order?.wrote === false && reply !== undefined && watchSet === undefined;
 }
 
 class Search {
@@ -245,17 +241,23 @@ class Search {
     return undefined;
   }
 
-  /** If the current choice is a read, the reads with earlier times get ahead of it. Returns whether there are any. */
-  private defer(frame: Frame, operation: Operation): boolean {
-    if (!isAnsweredRead(operation)) return false;
-    const { nowMs = 0 } = operation;
-    const left = frame.choices.slice(frame.next - 1);
-    const earlier = left.filter((choice) => {
+  /**
+   * If the current choice is a read, moves it behind the operations with earlier times, but behind none that would change its reply.
+   * Returns whether it has moved.
+   */
+  private defer(frame: Frame, read: Operation): boolean {
+    const { order, reply, watchSet, nowMs = 0 } = read;
+    if (order?.wrote !== false || reply === undefined || watchSet !== undefined) return false;
+    const left = frame.choices.slice(frame.next);
+    let place = 0;
+    for (const [at, choice] of left.entries()) {
+      if (choice < 0) continue;
       const other = this.operationOf(choice);
-      return isAnsweredRead(other) && (other.nowMs ?? nowMs) < nowMs;
-    });
-    if (earlier.length === 0) return false;
-    frame.choices = [...earlier, ...left.filter((choice) => !earlier.includes(choice))];
+      if (applyOperation(applyOperation(frame.state, other).state, read).reply !== reply) break;
+      if (other.reply !== undefined && (other.nowMs ?? nowMs) < nowMs) place = at + 1;
+    }
+    if (place === 0) return false;
+    frame.choices = left.toSpliced(place, 0, frame.choices[frame.next - 1]!);
     frame.next = 0;
     return true;
   }
