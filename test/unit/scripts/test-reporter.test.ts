@@ -46,13 +46,20 @@ test("every file in the list of slow files exists", () => {
   expect(names.filter((name) => !existsSync(join(tests, `${name}.test.ts`)))).toEqual([]);
 });
 
+/** At the event `spawn`, Linux may not show the child's environment yet. */
+async function marked(marker: string) {
+  const child = spawn("cat", { env: { ...process.env, [markerName]: marker } });
+  child.stdin.write("ready");
+  await once(child.stdout, "data");
+  return child;
+}
+
 test("a leftover process is found by its mark and killed, and other processes keep running", async () => {
   const marker = `test-of-the-search-${process.pid}`;
-  const ours = spawn("sleep", ["600"], { env: { ...process.env, [markerName]: marker } });
-  const other = spawn("sleep", ["601"], { env: { ...process.env, [markerName]: `${marker}-other` } });
+  const ours = await marked(marker);
+  const other = await marked(`${marker}-other`);
   const ended = once(ours, "exit");
-  await Promise.all([once(ours, "spawn"), once(other, "spawn")]);
-  expect(await endMarkedProcesses(marker, 0)).toEqual(["sleep 600"]);
+  expect(await endMarkedProcesses(marker, 0)).toEqual(["cat"]);
   expect(await ended).toEqual([null, "SIGKILL"]);
   expect(other.exitCode).toBeNull();
   other.kill();
@@ -62,8 +69,8 @@ test("a leftover process is found by its mark and killed, and other processes ke
 
 test("a marked process that ends within the grace period is not a leftover", async () => {
   const marker = `test-of-the-wait-${process.pid}`;
-  const child = spawn("sleep", ["0.2"], { env: { ...process.env, [markerName]: marker } });
-  await once(child, "spawn");
+  const child = await marked(marker);
+  setTimeout(() => child.stdin.end(), 200);
   expect(await endMarkedProcesses(marker, 60_000)).toEqual([]);
 });
 
