@@ -72,6 +72,8 @@ const OTHER_ROWS = [
 const RANDOM_KEY = "local key = math.random(1e9); redis.call('SET', key, 1); return redis.call('DEL', key)";
 /** The observed order is almost always valid. So a search that needs more attempts than this will find nothing. */
 const MAX_DETOURS = 1000;
+/** Needless refusals go on for this long in the calm. With many groups, they hit nearly every attempt to lock all keys. */
+const RARE_WAYS_MS = 20_000;
 /** A merge may wait a minute for the receipts of its group, and a rollback may follow it. */
 const LONGER_THAN_ANY_JOB_MS = 240_000;
 const LONGER_THAN_ANY_MESSAGE_MS = 1_500;
@@ -154,7 +156,12 @@ export class ShardEnding {
       world.records.transactions.haveEnded &&
       world.jobsHaveEnded;
     await world.runUntil("all jobs have ended", () => world.jobsHaveEnded, LONGER_THAN_ANY_JOB_MS);
-    await world.runUntil("every command is answered and all nodes are equal", isQuiet);
+    const strictFromMs = world.agenda.nowMs + RARE_WAYS_MS;
+    await world.runUntil("every command is answered and all nodes are equal", () => {
+      world.swarm.hasDeadline = world.agenda.nowMs > strictFromMs;
+      return isQuiet();
+    });
+    world.swarm.hasDeadline = false;
     await world.runFor(LONGER_THAN_ANY_MESSAGE_MS);
     await world.runUntil("everything is quiet", isQuiet);
     world.history.decideAll();
