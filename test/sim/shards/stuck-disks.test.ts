@@ -75,32 +75,42 @@ test("a stuck node that is elected for its log makes way once another node has t
   expect(cluster.leaderOf(2)?.node.nodeId).toBe(3);
 });
 
-test("a stuck node that has led in vain lets a node with a wrong clock try, also with swapped roles", async () => {
-  const { cluster, world, keys } = await start();
-  for (const [stuck, wrong] of [
-    [1, 2],
-    [2, 1],
-  ] as const) {
-    const [{ pace }, { clock }] = [world.nodes[stuck - 1]!, world.nodes[wrong - 1]!];
-    world.nodes[2]!.crash("kill");
-    await cluster.send(2, `SET ${keys[1]} 1`);
-    pace.stuck = STALLS["the data's files"];
-    // Node 3 could only catch up by a snapshot, which the stuck node cannot send.
-    around(cluster.process(stuck).host["outbox"], "collect", (collect, group, message) => {
-      if (message.to !== 3 || message.type !== MessageType.app || clock.offsetMs === 0)
-        collect(group, message);
-    });
-    clock.offsetMs = 1000;
-    world.startLater(world.nodes[2]!, 0);
-    await world.runFor(15_000);
-    expect([wrong, 3]).toContain(cluster.leaderOf(2)?.node.nodeId);
-    pace.stuck = [];
-    clock.offsetMs = 0;
-    await world.runFor(30_000);
-    cluster.leaderOf(2)!.group.transferLeadership(wrong);
-    await world.runFor(500);
-  }
-});
+test.each([1, 2])(
+  "a stuck node that has led in vain lets a node try whose clock is wrong, and whose ticks take %i times as long",
+  async (slowness) => {
+    const { cluster, world, keys } = await start();
+    let [slowNode, ticks] = [0, 0];
+    for (const node of [1, 2]) {
+      around(cluster.process(node).host["ticker"]["options"], "tick", (tick) => {
+        if (node !== slowNode || ++ticks % slowness === 0) tick();
+      });
+    }
+    for (const [stuck, wrong] of [
+      [1, 2],
+      [2, 1],
+    ] as const) {
+      const [{ pace }, { clock }] = [world.nodes[stuck - 1]!, world.nodes[wrong - 1]!];
+      world.nodes[2]!.crash("kill");
+      await cluster.send(2, `SET ${keys[1]} 1`);
+      pace.stuck = STALLS["the data's files"];
+      // Node 3 could only catch up by a snapshot, which the stuck node cannot send.
+      around(cluster.process(stuck).host["outbox"], "collect", (collect, group, message) => {
+        if (message.to !== 3 || message.type !== MessageType.app || clock.offsetMs === 0)
+          collect(group, message);
+      });
+      clock.offsetMs = 1000;
+      slowNode = wrong;
+      world.startLater(world.nodes[2]!, 0);
+      await world.runFor(15_000);
+      expect([wrong, 3]).toContain(cluster.leaderOf(2)?.node.nodeId);
+      pace.stuck = [];
+      clock.offsetMs = 0;
+      await world.runFor(30_000);
+      cluster.leaderOf(2)!.group.transferLeadership(wrong);
+      await world.runFor(500);
+    }
+  },
+);
 
 test("a write does not wait for its leader's sync", async () => {
   const { cluster, world, keys, leaders, pace } = await start();

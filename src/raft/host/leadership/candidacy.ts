@@ -9,6 +9,7 @@ import type { ConfState, Message, RawNode } from "../../core/index";
 import { NO_NODE, StateType } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";
 import type { GroupSurroundings } from "../group-interfaces";
+import { TICK_MS } from "../ticker";
 import type { Newcomer } from "./newcomer";
 import { VotePromise } from "./promise";
 
@@ -20,6 +21,8 @@ const TIMEOUTS_AFTER_VAIN_LEAD = 9;
 const TIMEOUTS_OF_UNFIT_LEADER = 20;
 /** If it leads but serves nobody, as with stuck files of data, that time passes faster. By then the others have its log. */
 const IDLE_LEADER_PACE = 5;
+/** During the wait, a late tick counts as up to this many. Otherwise a busy node would never get its turn before one with a stuck disk. */
+const MAX_TICK_WEIGHT = 2;
 
 export class Candidacy {
   readonly promise: VotePromise;
@@ -31,6 +34,7 @@ export class Candidacy {
   /** It should leave the leadership to another node for that reason. */
   standsBack = false;
   private leaderlessTicks = 0;
+  private tickedMs = 0;
   private servedTicks = 0;
   private skippedTicks = 0;
   private disregardedTicks = 0;
@@ -91,13 +95,16 @@ export class Candidacy {
 
   private countLeaderless(serves: boolean): void {
     const { node } = this;
-    const { slowDisks, time, timing } = this.surroundings;
+    const { clock, slowDisks, time, timing } = this.surroundings;
+    const nowMs = clock.monotonicMs();
+    const weight = Math.min(Math.max(1, (nowMs - this.tickedMs) / TICK_MS), MAX_TICK_WEIGHT);
+    this.tickedMs = nowMs;
     const isUnfit = this.standsBack || (this.clockIsOff && time.isKnown);
     // A clock whose error is near the limit sometimes passes as right. If the node is elected then, and resigns soon, its wait goes on.
     this.servedTicks = serves && !isUnfit ? this.servedTicks + 1 : 0;
     if (this.servedTicks > timing.electionTicks || this.promise.isHeld || this.isLastResort)
       this.leaderlessTicks = 0;
-    else if (isUnfit && !node.isLeader) this.leaderlessTicks++;
+    else if (isUnfit && !node.isLeader) this.leaderlessTicks += weight;
     const timeouts = this.hasLedInVain ? TIMEOUTS_AFTER_VAIN_LEAD : TIMEOUTS_BEFORE_UNFIT_LEADER;
     if (this.leaderlessTicks > timeouts * timing.electionTicks)
       this.disregardedTicks = TIMEOUTS_OF_UNFIT_LEADER * timing.electionTicks;
