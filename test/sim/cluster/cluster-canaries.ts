@@ -197,9 +197,14 @@ export const CLUSTER_CANARIES: readonly Canary[] = [
       });
     },
   ),
-  replacing("a snapshot begins beside the last one", PendingCalls.prototype, "afterAll", (run: () => void) =>
-    run(),
-  ),
+  ...needing("slow-snapshots", [
+    replacing(
+      "a snapshot begins beside the last one",
+      PendingCalls.prototype,
+      "afterAll",
+      (run: () => void) => run(),
+    ),
+  ]),
   inProcess("a snapshot lacks a row", ({ storage }) => {
     const { groupSnapshots } = storage;
     const rows = storage["rows"];

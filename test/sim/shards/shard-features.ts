@@ -32,6 +32,8 @@ export const ONE_SHARD_FEATURES = {
   "broken-machine": { chance: 0.7, excludes: ["new-nodes", "member-changes"] },
   /** Clients and faults pause until the nodes are idle. */
   lulls: { chance: 0.17 },
+  /** Work on the files of a snapshot may take seconds, and so outlast its transfer. */
+  "slow-snapshots": { chance: 0.4, needs: ["short-log"] },
 } satisfies Features;
 
 const SEVERAL_SHARDS = {

@@ -298,6 +298,7 @@ export class ShardWorld extends SimulatedCluster {
           agenda.after(LAGGING_MS - agenda.nowMs, unmute);
         }
         if (swarm.has("late-catalog") && process.node.nodeId === 3) this.faults.delayCatalog(process);
+        if (swarm.has("slow-snapshots")) this.faults.delaySnapshots(process);
         for (const part of this.parts) part.watch?.(process);
         this.options.sabotage?.(process);
       },

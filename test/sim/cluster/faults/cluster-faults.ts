@@ -4,6 +4,7 @@
 // marks: a fault strikes the node that has just reached one.
 import type { SeededRandom } from "../../../../src/base/primitives/index";
 import { around } from "../../hooks";
+import type { MemoryStorage } from "../../storage/memory-storage";
 import { Strikes } from "../../strikes";
 import type { FaultKind } from "../../strikes";
 import type { Figures } from "../../swarm";
@@ -15,6 +16,7 @@ import { NETWORK_FAULTS, cutOneWay } from "./network-faults";
 const FAULTS = [...MACHINE_FAULTS, ...NETWORK_FAULTS];
 const HICCUPS = FAULTS.filter(([name]) => name === "mute group" || name === "lagging link");
 const HICCUP_MS = 120;
+const SLOW_SNAPSHOT_MS = 5000;
 const LATE_CATALOG_MS = 4000;
 /** Each series of strikes uses one of a fault's weights. */
 const WEIGHT_AT = { fault: 0, aimed: 0, ambush: 1, lasting: 2 } as const;
@@ -113,6 +115,18 @@ export class ClusterFaults {
       this.ends.add(end);
       const leastMs = assembled.shards.placement.hasRoutes ? 0 : 0.75 * LATE_CATALOG_MS;
       this.later(random.between(leastMs, LATE_CATALOG_MS), () => this.ends.delete(end) && end());
+    });
+  }
+
+  /** Some calls on the files of snapshots are slow, except in a calm. */
+  delaySnapshots({ life, storage }: Running & { readonly storage: MemoryStorage }): void {
+    const { swarm, agenda } = this.surroundings;
+    const random = swarm.random(`snapshots ${agenda.step}`);
+    around(storage.groupSnapshots, "once", (once, step) => {
+      if (this.isCalm || !random.chance(0.2)) return once(step);
+      const end = (): void => life.post(0, () => once(step));
+      this.ends.add(end);
+      this.later(random.between(0, SLOW_SNAPSHOT_MS), () => this.ends.delete(end) && end());
     });
   }
 
