@@ -1,28 +1,18 @@
 // The program's entry point, started by scripts/basalt. It connects the command line to the real process. The server
 // is loaded only for `serve`, so that help and version appear at once.
-import { existsSync, readdirSync } from "node:fs";
-import { constants, getPriority, setPriority } from "node:os";
 import { closePortsAtEnd } from "../storage/addon/index";
 import { RELEASE, VERSION, withoutLogins } from "../base/config/index";
 import { createLogger, flushLogger } from "../base/observability/index";
 import type { RunningServer } from "../server/process/index";
 import { runCommandLine } from "./command-line";
+import { lowerPriority } from "./priority";
 import { hideSecrets, keepFilesPrivate, protectData } from "./privacy";
 import { ExitCode, REAL_PROCESS, run, serve } from "./serve";
-
-const THREADS = "/proc/self/task";
 
 function untilSignalled(): AbortSignal {
   const signalled = new AbortController();
   for (const name of ["SIGTERM", "SIGINT"]) process.once(name, () => signalled.abort());
   return signalled.signal;
-}
-
-/** On Linux, each thread has its own priority, and those of V8's compiler have already started. */
-function lowerPriority(): void {
-  const priority = Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL);
-  for (const thread of existsSync(THREADS) ? readdirSync(THREADS) : ["0"])
-    setPriority(Number(thread), priority);
 }
 
 /** Returns the reason if the text is lost, for example on a full disk. */
