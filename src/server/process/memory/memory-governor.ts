@@ -64,7 +64,7 @@ export class MemoryGovernor extends Periodic {
   private agreedMs: number;
   private blockCacheBytes: number;
   private isReleasing = false;
-  private nextCollectionMs = 0;
+  private collected = { startedMs: 0, tookMs: 0, leftBytes: 0, isUseful: true };
 
   constructor(private readonly options: GovernorOptions) {
     super(options.scheduler, NEAR_INTERVAL_MS);
@@ -134,11 +134,14 @@ export class MemoryGovernor extends Periodic {
   private collect(usedBytes: number, limitBytes: number): void {
     const { clock, process } = this.options;
     const startedMs = clock.monotonicMs();
-    if (usedBytes <= limitBytes || startedMs < this.nextCollectionMs) return;
+    const last = this.collected;
+    // What has come since a futile collection may be garbage.
+    const isPromising = last.isUseful || usedBytes - last.leftBytes > HEADROOM_BYTES / 2;
+    const dueMs = last.startedMs + last.tookMs / (isPromising ? USEFUL_SHARE : FUTILE_SHARE);
+    if (usedBytes <= limitBytes || startedMs < dueMs) return;
     process.collectGarbage();
     const leftBytes = process.ownBytes() - process.freeBytes();
     const isUseful = leftBytes <= limitBytes || usedBytes - leftBytes > HEADROOM_BYTES / 2;
-    const share = isUseful ? USEFUL_SHARE : FUTILE_SHARE;
-    this.nextCollectionMs = startedMs + (clock.monotonicMs() - startedMs) / share;
+    this.collected = { startedMs, tookMs: clock.monotonicMs() - startedMs, leftBytes, isUseful };
   }
 }

@@ -93,6 +93,8 @@ describe("the memory governor", () => {
 
   test("a process that cannot fit keeps small caches, and spends little time on collections", () => {
     const { model, pass } = governed();
+    // While the caches fill, their growth could be garbage.
+    pass(5000);
     model.others = 1000;
     pass(10_000);
     expect([model.rows, model.blocks]).toEqual([29, 29]);
@@ -121,6 +123,19 @@ describe("the memory governor", () => {
       pass(50);
     }
     expect(peak).toBeLessThanOrEqual(128 + 64);
+  });
+
+  test("garbage that comes after a futile collection does not wait for the long pause", () => {
+    const { model, pass } = governed({ memory: 128 });
+    model.others = 160;
+    pass(3000);
+    let most = 0;
+    for (let reading = 0; reading < 100; reading++) {
+      model.garbage += 5;
+      most = Math.max(most, model.garbage);
+      pass(50);
+    }
+    expect(most).toBeLessThanOrEqual(24);
   });
 
   test("a process that stays over its budget says so once, and again only after it has fitted for a while", () => {
