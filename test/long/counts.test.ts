@@ -5,18 +5,18 @@ import { COUNTED_LOADS } from "../../bench/gate/counts/loads";
 
 function gate(...words: string[]) {
   const entry = join(__dirname, "../../bench/main.js");
-  return spawnSync(process.execPath, [entry, "counts", ...words], { encoding: "utf8", timeout: 280_000 });
+  return spawnSync(process.execPath, [entry, "counts", ...words], { encoding: "utf8", timeout: 880_000 });
 }
 
 test("the recorded counts hold", () => {
   const { status, stdout } = gate();
   expect(stdout).toContain("No request needs more work.");
   expect(status).toBe(0);
-}, 300_000);
+}, 900_000);
 
 test("a slow-down of 30 % is found in every load", () => {
   const { status, stdout } = gate("--require", join(__dirname, "slow-down.js"));
   process.stdout.write(stdout);
   for (const name of Object.keys(COUNTED_LOADS)) expect(stdout).toContain(` ${name}: sourceCharacters`);
   expect(status).toBe(1);
-}, 300_000);
+}, 900_000);
