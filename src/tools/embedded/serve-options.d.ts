@@ -116,7 +116,7 @@ export interface ServeOptions {
   readonly managerMetricsPort?: number | "off" | undefined;
   /** sync each write to disk before its reply; never is for benchmarks only */
   readonly fsync?: "always" | "never" | undefined;
-  /** memory for caches, buffers and heaps; Node.js needs up to 150 MiB more */
+  /** memory for caches, buffers and heaps; Node.js needs about 150 MiB more */
   readonly memory?: number | string | undefined;
   /** memory for RocksDB's block cache */
   readonly cacheBytes?: number | string | undefined;

@@ -216,7 +216,7 @@ export const serverOptions = {
   },
   memory: optional(
     bytesKind(64 * MiB, 16 * TiB),
-    "memory for caches, buffers and heaps; Node.js needs up to 150 MiB more",
+    "memory for caches, buffers and heaps; Node.js needs about 150 MiB more",
     "half of the machine's or container's",
   ),
   cacheBytes: optional(bytesKind(1 * MiB, 16 * TiB), "memory for RocksDB's block cache", PART_OF_MEMORY),

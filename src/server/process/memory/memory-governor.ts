@@ -23,7 +23,7 @@ const FAR_BYTES = 512 * MIB;
 const LEAST_SHARE = 1 / 4;
 /** The caches change in steps of this part of the budget, so that small swings evict nothing. */
 const STEP_SHARE = 1 / 64;
-/** Collections that the governor starts take at most this part of the time: while they free much or enough memory, and while they do not. */
+/** Collections that the governor starts take at most this part of the time: while they may free much or enough memory, and otherwise. */
 const [USEFUL_SHARE, FUTILE_SHARE] = [1 / 6, 1 / 50];
 /** An excess begins and ends only when it has lasted this long, so a size that swings around the limit does not fill the log. */
 const [EXCESS_BEGINS_MS, EXCESS_ENDS_MS] = [5000, 30_000];
