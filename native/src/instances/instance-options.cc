@@ -18,7 +18,7 @@ using rocksdb::DBOptions;
 
 constexpr size_t kMiB = size_t{1} << 20;
 
-DBOptions CommonOptions() {
+DBOptions CommonOptions(const EngineOptions& engine) {
   DBOptions options;
   options.create_if_missing = true;
   options.create_missing_column_families = true;
@@ -36,7 +36,8 @@ DBOptions CommonOptions() {
   options.avoid_flush_during_shutdown = true;
   // Writes large files back steadily. Otherwise the pages pile up and stall the next sync of the log.
   options.bytes_per_sync = 1 * kMiB;
-  options.compaction_readahead_size = 2 * kMiB;
+  // A compaction has such a buffer for each table of level 0. Together they must not outgrow a small memory budget.
+  options.compaction_readahead_size = std::min(2 * kMiB, engine.write_buffer_bytes / 16);
   options.max_file_opening_threads = 4;
   options.skip_stats_update_on_db_open = true;
   options.max_manifest_file_size = 16 * kMiB;
@@ -69,8 +70,8 @@ CompressionType TableCompression() {
   return has_lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
 }
 
-DBOptions LogInstanceOptions() {
-  DBOptions options = CommonOptions();
+DBOptions LogInstanceOptions(const EngineOptions& engine) {
+  DBOptions options = CommonOptions(engine);
   // Unsynced pages reach the disk in any order, so after a power loss an intact record can follow a torn one. Recovery
   // therefore keeps everything before the first damage and stops there. Acknowledged writes were synced, so they lie
   // before it. The stricter mode would refuse to start with such a tail.
@@ -83,8 +84,8 @@ DBOptions LogInstanceOptions() {
   return options;
 }
 
-DBOptions DataInstanceOptions() {
-  DBOptions options = CommonOptions();
+DBOptions DataInstanceOptions(const EngineOptions& engine) {
+  DBOptions options = CommonOptions(engine);
   // Without a write-ahead log, only an atomic flush keeps kv_data, tombstones and the applied index consistent.
   options.atomic_flush = true;
   options.max_background_jobs = 4;

@@ -14,8 +14,8 @@ namespace basalt {
 /** LZ4, if RocksDB has it. */
 rocksdb::CompressionType TableCompression();
 
-rocksdb::DBOptions LogInstanceOptions();
-rocksdb::DBOptions DataInstanceOptions();
+rocksdb::DBOptions LogInstanceOptions(const EngineOptions& engine);
+rocksdb::DBOptions DataInstanceOptions(const EngineOptions& engine);
 
 rocksdb::ColumnFamilyOptions RaftLogOptions(const std::shared_ptr<rocksdb::Cache>& cache);
 /** For raft_state, snapshots, metadata and the default families, which stay empty. */

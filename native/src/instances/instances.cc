@@ -204,7 +204,7 @@ rocksdb::Env* Instances::DataEnvironmentOf(const EngineOptions& options) {
 }
 
 Outcome Instances::ReadLogEnd(const EngineOptions& options, const std::string& path, uint64_t* sequence) {
-  rocksdb::DBOptions instance = LogInstanceOptions();
+  rocksdb::DBOptions instance = LogInstanceOptions(options);
   instance.env = EnvironmentOf(options);
   if (instance.env->FileExists(path + "/CURRENT").IsNotFound()) return Outcome();
   instance.create_if_missing = instance.create_missing_column_families = false;
@@ -221,7 +221,7 @@ Outcome Instances::ReadLogEnd(const EngineOptions& options, const std::string& p
 
 Outcome Instances::OpenLog(const EngineOptions& options, const std::string& path, ErrorCallback on_error) {
   if (!cache_) cache_ = BlockCache(options.cache_bytes);
-  rocksdb::DBOptions instance = LogInstanceOptions();
+  rocksdb::DBOptions instance = LogInstanceOptions(options);
   instance.env = EnvironmentOf(options);
   instance.statistics = log_statistics_ = Counters();
   instance.listeners.push_back(std::make_shared<Listener>("log", std::move(on_error), nullptr));
@@ -243,7 +243,7 @@ Outcome Instances::OpenLog(const EngineOptions& options, const std::string& path
 
 Outcome Instances::OpenData(const EngineOptions& options, const std::string& path, ErrorCallback on_error,
                             FlushCallback on_data_flush) {
-  rocksdb::DBOptions instance = DataInstanceOptions();
+  rocksdb::DBOptions instance = DataInstanceOptions(options);
   instance.env = DataEnvironmentOf(options);
   instance.info_log = std::make_shared<InfoLog>(path, &disk);
   instance.statistics = data_statistics_ = Counters();
