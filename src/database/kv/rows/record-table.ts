@@ -324,11 +324,14 @@ export abstract class RecordTable {
     this.dropRecent();
   }
 
-  clear(): void {
+  /** With `refills`, the segments that had rows are kept for new ones. */
+  clear(refills = false): void {
     this.dropRecent();
     const { epoch } = this.young;
+    const gone = refills && this.reuses ? [...this.old.segments, ...this.young.segments] : [];
+    const spare = gone.filter(({ bytes }) => bytes.length === SEGMENT_MAX_BYTES);
     this.old = new Generation(epoch + 1);
-    this.young = new Generation(epoch + 2);
+    this.young = new Generation(epoch + 2, spare);
   }
 
   // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────

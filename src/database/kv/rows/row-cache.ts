@@ -117,10 +117,10 @@ export class RowCache implements AgingRows {
     return this.budget.oldMaxSequence <= this.appliedSequence;
   }
 
-  /** Forgets every row. `sequence` is the last batch that may have written one. */
-  clear(sequence: number): void {
-    this.headers.clear();
-    this.elements.clear();
+  /** Forgets every row. `sequence` is the last batch that may have written one. `refills`: new rows will come at once. */
+  clear(sequence: number, refills = false): void {
+    this.headers.clear(refills);
+    this.elements.clear(refills);
     this.runs.clear();
     this.nodes.clear();
     this.whole.clear();

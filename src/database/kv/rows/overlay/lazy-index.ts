@@ -199,6 +199,7 @@ export class LazyIndex {
     // Batches are indexed in order. An applied batch was not indexed yet, so no later batch is either. The cache
     // therefore holds only applied rows and may be dropped. The same holds for the range deletions.
     this.ranges.clear();
-    this.cache.clear(last);
+    // Blind writes may cause this every second. New segments would pile up until a full collection.
+    this.cache.clear(last, true);
   }
 }

@@ -277,4 +277,16 @@ test("writes that nobody reads drop a full cache when they outnumber its rows", 
   expect(overlay.cache.rows).toBe(20_001);
   write("fifth", 5000);
   expect(overlay.cache.rows).toBe(0);
+
+  // New rows take the memory of the dropped ones.
+  const { heldBytes } = overlay.cache;
+  write("sixth", 5000);
+  expect(overlay.cache.rows).toBe(5000);
+  expect(overlay.cache.heldBytes - heldBytes).toBeLessThan(5000 * 32);
+  const row = (key: string) => overlay.header(0, key, true);
+  expect(["first0", "fourth4999", "sixth4999"].map((key) => row(key)?.rest)).toEqual([
+    undefined,
+    undefined,
+    "v",
+  ]);
 });
