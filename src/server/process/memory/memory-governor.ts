@@ -5,7 +5,7 @@
 // 156. The hot rows hold only 40, so the block cache may grow to 116.
 //
 // Freed memory often stays resident: the allocator keeps it for later, and dead buffers wait for a collection. Near the limit, the
-// governor therefore gives the first back, and starts the second.
+// governor therefore gives the first back, and starts the second. While the next full collection has to wait, it collects young objects.
 //
 // If all that is not enough for five seconds, it logs a warning. It logs the next one only after the process has fitted for a while.
 import { IDLE_POLL_MS, Periodic } from "../../../base/primitives/index";
@@ -16,7 +16,9 @@ const MIB = 2 ** 20;
 const RUNTIME_BYTES = 64 * MIB;
 /** Left for what the process allocates between two readings. */
 const HEADROOM_BYTES = 24 * MIB;
-const [NEAR_INTERVAL_MS, FAR_INTERVAL_MS] = [50, 1000];
+/** A reading takes half a millisecond. So the shortest interval holds only near the limit, and while the process grows this quickly. */
+const [FLOOD_INTERVAL_MS, NEAR_INTERVAL_MS, FAR_INTERVAL_MS] = [10, 50, 1000];
+const FLOOD_BYTES_PER_MS = MIB / 4;
 /** More than a busy node allocates within the longer interval. */
 const FAR_BYTES = 512 * MIB;
 /** Each cache keeps this part of its share. Without it, every read would also load an index. */
@@ -35,6 +37,8 @@ export interface GovernedProcess {
   freeBytes(): number;
   releaseFree(done: () => void): void;
   collectGarbage(): void;
+  /** Much quicker, but frees only what has died soon after it was made. */
+  collectYoungGarbage(): void;
   hotRowsBytes(): number;
   limitHotRows(bytes: number): void;
   /** Returns the bytes that the block cache then holds. */
@@ -64,6 +68,9 @@ export class MemoryGovernor extends Periodic {
   private agreedMs: number;
   private blockCacheBytes: number;
   private isReleasing = false;
+  private reading = { atMs: 0, usedBytes: 0 };
+  /** What the last collection of either kind has left. */
+  private leftBytes = 0;
   private collected = { startedMs: 0, tookMs: 0, leftBytes: 0, isUseful: true };
 
   constructor(private readonly options: GovernorOptions) {
@@ -77,16 +84,25 @@ export class MemoryGovernor extends Periodic {
     const { memoryBytes, process } = this.options;
     const aimBytes = memoryBytes + RUNTIME_BYTES - HEADROOM_BYTES;
     const ownBytes = process.ownBytes();
-    this.intervalMs = aimBytes - ownBytes > FAR_BYTES ? FAR_INTERVAL_MS : NEAR_INTERVAL_MS;
-    this.idleMs = this.intervalMs === FAR_INTERVAL_MS ? IDLE_POLL_MS : FAR_INTERVAL_MS;
     this.reportExcess(ownBytes);
     // The allocator's figures are not free, and matter only near the limit.
     const freeBytes = ownBytes > aimBytes - HEADROOM_BYTES ? process.freeBytes() : 0;
-    this.divide(aimBytes - (ownBytes - freeBytes));
+    const usedBytes = ownBytes - freeBytes;
+    this.planNextReading(usedBytes, aimBytes - ownBytes);
+    this.divide(aimBytes - usedBytes);
     if (ownBytes <= aimBytes) return;
     this.options.scheduler.polls?.stir();
-    this.collect(ownBytes - freeBytes, aimBytes + HEADROOM_BYTES / 2);
+    this.collect(usedBytes, aimBytes + HEADROOM_BYTES / 2);
     if (process.freeBytes() > HEADROOM_BYTES / 4) this.release();
+  }
+
+  private planNextReading(usedBytes: number, roomBytes: number): void {
+    const [last, atMs] = [this.reading, this.options.clock.monotonicMs()];
+    this.reading = { atMs, usedBytes };
+    const isFlooded = usedBytes - last.usedBytes > (atMs - last.atMs) * FLOOD_BYTES_PER_MS;
+    const nearMs = isFlooded && roomBytes < HEADROOM_BYTES ? FLOOD_INTERVAL_MS : NEAR_INTERVAL_MS;
+    this.intervalMs = roomBytes > FAR_BYTES ? FAR_INTERVAL_MS : nearMs;
+    this.idleMs = roomBytes > FAR_BYTES ? IDLE_POLL_MS : FAR_INTERVAL_MS;
   }
 
   private reportExcess(ownBytes: number): void {
@@ -138,9 +154,14 @@ export class MemoryGovernor extends Periodic {
     // What has come since a futile collection may be garbage.
     const isPromising = last.isUseful || usedBytes - last.leftBytes > HEADROOM_BYTES / 2;
     const dueMs = last.startedMs + last.tookMs / (isPromising ? USEFUL_SHARE : FUTILE_SHARE);
-    if (usedBytes <= limitBytes || startedMs < dueMs) return;
-    process.collectGarbage();
+    const isDue = startedMs >= dueMs;
+    if (usedBytes <= limitBytes || (!isDue && usedBytes - this.leftBytes <= HEADROOM_BYTES / 2)) return;
+    if (isDue) process.collectGarbage();
+    else process.collectYoungGarbage();
     const leftBytes = process.ownBytes() - process.freeBytes();
+    this.leftBytes = leftBytes;
+    this.reading = { atMs: clock.monotonicMs(), usedBytes: leftBytes };
+    if (!isDue) return;
     const isUseful = leftBytes <= limitBytes || usedBytes - leftBytes > HEADROOM_BYTES / 2;
     this.collected = { startedMs, tookMs: clock.monotonicMs() - startedMs, leftBytes, isUseful };
   }

@@ -10,10 +10,12 @@ import type { FullNode } from "../../protocol-wiring/index";
 import { defaultMemory, memoryShares } from "./memory-budget";
 import { MemoryGovernor } from "./memory-governor";
 
+type Collector = (options?: { type: "minor" }) => void;
+
 /** The flag stays set, because it belongs to all threads, and a search thread may be about to use it. */
-function loadCollector(): () => void {
+function loadCollector(): Collector {
   setFlagsFromString("--expose-gc");
-  return runInNewContext("gc") as () => void;
+  return runInNewContext("gc") as Collector;
 }
 
 export function governorOf(
@@ -29,7 +31,11 @@ export function governorOf(
   const { memory } = node.shards;
   const { allocator } = loadAddon();
   const { cacheBytes, hotRowsBytes } = memoryShares(config);
-  let collector: (() => void) | undefined;
+  let collector: Collector | undefined;
+  const collect: Collector = (...options) => {
+    collector ??= loadCollector();
+    collector(...options);
+  };
   const governor = new MemoryGovernor({
     // An option for a single cache may exceed its part.
     memoryBytes: Math.max(config.memory ?? defaultMemory(), cacheBytes + hotRowsBytes),
@@ -42,10 +48,8 @@ export function governorOf(
       ownBytes: () => residentMemory().ownBytes,
       freeBytes: () => allocator.usage()?.freeBytes ?? 0,
       releaseFree: (done) => storage.releaseMemory(done),
-      collectGarbage: () => {
-        collector ??= loadCollector();
-        collector();
-      },
+      collectGarbage: () => collect(),
+      collectYoungGarbage: () => collect({ type: "minor" }),
       hotRowsBytes: () => memory.heldRowsBytes,
       limitHotRows: (bytes) => memory.afford(bytes),
       limitBlockCache: (bytes) => storage.limitCache?.(bytes) ?? 0,

@@ -3,10 +3,12 @@ import { MemoryGovernor } from "../../../../src/server/process/memory/memory-gov
 
 const MIB = 2 ** 20;
 
-function governed({ memory = 256, isFixed = false } = {}) {
+function governed({ memory = 256, isFixed = false, collectionMs = 20 } = {}) {
   const model = { others: 60, free: 0, garbage: 0, rows: 0, blocks: 0, wantedRows: 1e6, collections: 0 };
+  /** Buffers of sockets, which die at once. */
+  const young = { garbage: 0, perMs: 0, collections: 0, peak: 0 };
   let [nowMs, dueMs, poll] = [0, 0, () => {}];
-  const own = () => model.others + model.free + model.garbage + model.rows + model.blocks;
+  const own = () => model.others + model.free + model.garbage + young.garbage + model.rows + model.blocks;
   const cache = { bytes: ((memory - 24) / 2) * MIB, isFixed };
   const logged: string[] = [];
   new MemoryGovernor({
@@ -30,8 +32,13 @@ function governed({ memory = 256, isFixed = false } = {}) {
       },
       collectGarbage: () => {
         model.garbage = 0;
+        young.garbage = 0;
         model.collections++;
-        nowMs += 20;
+        nowMs += collectionMs;
+      },
+      collectYoungGarbage: () => {
+        young.garbage = 0;
+        young.collections++;
       },
       hotRowsBytes: () => model.rows * MIB,
       limitHotRows: (bytes) => {
@@ -47,13 +54,15 @@ function governed({ memory = 256, isFixed = false } = {}) {
   const limits = { rows: 0, blocks: 0 };
   const pass = (ms: number) => {
     for (const endMs = nowMs + ms; nowMs < endMs;) {
+      young.garbage += young.perMs * (dueMs - nowMs);
+      young.peak = Math.max(young.peak, own());
       nowMs = dueMs;
       poll();
       model.rows = Math.min(model.rows + 4, limits.rows, model.wantedRows);
       model.blocks = Math.min(model.blocks + 4, limits.blocks);
     }
   };
-  return { model, own, pass, logged };
+  return { model, young, own, pass, logged };
 }
 
 describe("the memory governor", () => {
@@ -92,13 +101,14 @@ describe("the memory governor", () => {
   });
 
   test("a process that cannot fit keeps small caches, and spends little time on collections", () => {
-    const { model, pass } = governed();
+    const { model, young, pass } = governed();
     // While the caches fill, their growth could be garbage.
     pass(5000);
     model.others = 1000;
     pass(10_000);
     expect([model.rows, model.blocks]).toEqual([29, 29]);
     expect(model.collections).toBeLessThanOrEqual(11);
+    expect(young.collections).toBe(0);
   });
 
   test("garbage that keeps coming is collected often, if the caches cannot make room for it", () => {
@@ -136,6 +146,15 @@ describe("the memory governor", () => {
       pass(50);
     }
     expect(most).toBeLessThanOrEqual(24);
+  });
+
+  test("a flood of short-lived buffers does not pile up between two slow collections", () => {
+    const { model, young, pass } = governed({ collectionMs: 80 });
+    model.others = 230;
+    pass(5000);
+    young.perMs = 0.5;
+    pass(5000);
+    expect(young.peak).toBeLessThanOrEqual(256 + 72);
   });
 
   test("a process that stays over its budget says so once, and again only after it has fitted for a while", () => {
