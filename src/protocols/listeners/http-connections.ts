@@ -76,6 +76,8 @@ export class HttpConnections<Login extends PortLogin> {
       connectionsCheckingInterval: Math.ceil(stallMs / 10),
     };
     this.server = createServer(times, (request, response) => {
+      const { "content-length": length = 0, "transfer-encoding": encoding } = request.headers;
+      if (encoding !== undefined || Number(length) > UNCOUNTED_BYTES) limits.onLarge?.();
       const connection = this.of(request);
       if (connection !== undefined) requested(request, response, connection);
     });

@@ -50,7 +50,7 @@ export class DynamoDbServer {
   // Idle connections stay open. Closing one could cross a request, which the SDK would then repeat.
   // Each exchange checks its own time.
   private readonly http = new HttpConnections<ApiLogin>(
-    { ...HTTP_LIMITS, idleMs: 0, requestMs: 0 },
+    { ...HTTP_LIMITS, idleMs: 0, requestMs: 0, onLarge: () => this.scope.limits.onLarge?.() },
     this.requested.bind(this),
   );
 

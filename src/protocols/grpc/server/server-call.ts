@@ -172,7 +172,10 @@ export class ServerCall implements Call {
   mayKeep(bytes: number): boolean {
     const { scope } = this;
     const ownBytes = this.heldBytes + bytes;
-    if (ownBytes > SMALL_BYTES && !fitsInto(scope.limits, scope.heldBytes + bytes, ownBytes)) return false;
+    if (ownBytes > SMALL_BYTES) {
+      scope.limits.onLarge?.();
+      if (!fitsInto(scope.limits, scope.heldBytes + bytes, ownBytes)) return false;
+    }
     scope.heldBytes += bytes;
     this.heldBytes += bytes;
     return true;

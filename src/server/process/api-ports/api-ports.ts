@@ -46,7 +46,8 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
   const { tracer } = node.operations;
   const managerCalls = new CallStatistics();
   const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
-  const held = portShare(config);
+  // The memory governor of an idle node would notice the bytes a second late.
+  const held = { ...portShare(config), onLarge: () => node.options.scheduler.polls?.stir() };
   const http = { whyUnhealthy, logger, tracer, limits: { ...HTTP_LIMITS, ...held } };
   const loadDataRoutes = () => router.routes(accessOf(node, clock, "http", true), held);
   return [

@@ -1,5 +1,6 @@
 // Clients that do not read, at a leader and at a follower with little memory.
 import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { encodeCommand } from "../../../../src/formats/resp/index";
 import { eventually } from "../../../support/cluster/deadlines";
 import { ProcessCluster } from "../../../support/cluster/process-cluster";
@@ -86,7 +87,8 @@ describe.each(["leader", "follower"] as const)("at a %s", (role) => {
   });
 });
 
-test("HTTP requests that never end stay within the budget", async () => {
+test("HTTP requests that never end stay within the budget of an idle node", async () => {
+  await sleep(7000);
   const port = cluster.processOf(nodes.leader).ports["router"]!;
   const head = `POST /v1/execute HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: ${9 * MIB}\r\n\r\n`;
   const body = Buffer.alloc(8 * MIB, " ");

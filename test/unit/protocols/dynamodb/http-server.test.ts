@@ -118,6 +118,17 @@ test("beyond the limit on bytes, a request is throttled, and a client that leave
   expect(await replyTo(send("DescribeLimits", padded))).toMatch(/^HTTP\/1.1 200/);
 });
 
+test("a large body is announced before it has arrived, and a small one is not", async () => {
+  const onLarge = jest.fn();
+  await stop();
+  start(Object.assign({ onLarge }, LIMITS));
+  await replyTo(send("DescribeLimits", "{}"));
+  expect(onLarge).not.toHaveBeenCalled();
+  send("DescribeLimits", "{", 5000);
+  await whenOpen(1);
+  expect(onLarge).toHaveBeenCalledTimes(1);
+});
+
 test("a running request keeps its place although its client has left", async () => {
   const client = send("CreateTable", JSON.stringify(tableRequest("things")));
   await whenOpen(1);

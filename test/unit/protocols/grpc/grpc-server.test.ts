@@ -41,6 +41,7 @@ async function start({
   stallMs = 60_000,
   strangerMs = 60_000,
   connections = 10,
+  onLarge = (): void => undefined,
   userFetch = undefined as ApiAccess["userFetch"],
 } = {}): Promise<void> {
   held = [];
@@ -58,7 +59,7 @@ async function start({
       call.owns({ cancel: () => cancelled++ });
     }),
   ];
-  const limits = { openCalls: 4, heldBytes: 256 * KiB, stallMs };
+  const limits = { openCalls: 4, heldBytes: 256 * KiB, stallMs, onLarge };
   const ignore = (): void => undefined;
   const users = new Users(
     [],
@@ -203,6 +204,16 @@ test("calls and bytes are limited, small calls pass large ones, and what ends ma
   for (const each of held) each.reply(Buffer.alloc(0));
   expect(await Promise.all(holding)).toEqual(["OK", "OK", "OK", "OK"]);
   expect(await call(session, "Echo", large)).toBe("OK");
+});
+
+test("a large message is announced before it has arrived, and a small one is not", async () => {
+  const onLarge = jest.fn();
+  await start({ onLarge });
+  const session = newSession();
+  expect(await call(session, "Echo")).toBe("OK");
+  expect(onLarge).not.toHaveBeenCalled();
+  open(session, "Echo").write(framed(Buffer.alloc(1), 200 * KiB));
+  await eventually(() => onLarge.mock.calls.length === 1);
 });
 
 test("a client that stops sending or reading does not keep its memory", async () => {
