@@ -25,7 +25,11 @@ const GROUP_LOG = new MessageFormat({
 });
 
 const MILESTONE = new MessageFormat({ index: integer(1), term: integer(2), ms: integer(3) });
-const GROUP_HISTORY = new MessageFormat({ group: integer(1), milestones: repeated(nested(2, MILESTONE)) });
+const GROUP_HISTORY = new MessageFormat({
+  group: integer(1),
+  milestones: repeated(nested(2, MILESTONE)),
+  uncommitted: maybe(3, MILESTONE),
+});
 
 /** Names one process of a node, and the earlier starts on its data directory. peer.proto explains the fields. */
 export const PROCESS_START = new MessageFormat({

@@ -88,6 +88,28 @@ test.each(["leader", "follower"])(
     }),
 );
 
+test.each(["holder", "other node"])(
+  "the %s tells two leaders of one term apart by an entry that is not known as committed",
+  (judge) =>
+    BareCluster.founded({}, async (cluster) => {
+      const { holder, away, restored } = await forgetWrites(cluster, 1);
+      await start(cluster, away, restored);
+      expect(await cluster.send(away, "INCR balance")).toBe(1);
+      for (const member of [away, restored]) member.end("powerLoss");
+      cluster.network.cut(holder.nodeId, away.nodeId);
+      await start(cluster, holder, away);
+      const [first, second] = [holder, away].map(({ node }) => node!.shards.first.raft);
+      expect(second!.status.term).toBe(first!.status.term);
+      expect(second!.status.commitIndex).toBeLessThan(second!.status.lastIndex);
+      (judge === "holder" ? second : first)!.history.contradicts = () => false;
+      cluster.network.healAll();
+      await cluster.sleep(20_000);
+      expect([holder.exit, away.exit]).toEqual([undefined, undefined]);
+      expect([holder, away].map(opponentsOf)).toEqual([[away.nodeId], [holder.nodeId]]);
+      expect(await ownCopyOf(holder)).toBe("100");
+    }),
+);
+
 test("a holder that judges an old hello does not end a node of the second history", () =>
   BareCluster.founded({}, async (cluster) => {
     const { holder, away, restored } = await forgetWrites(cluster);

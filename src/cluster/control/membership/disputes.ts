@@ -67,7 +67,11 @@ export class Disputes extends Periodic {
 
   /** For this node's hello. */
   get histories(): NonNullable<Hello["histories"]> {
-    return this.options.replicas.map(({ group, raft }) => ({ group, milestones: raft.history.latest }));
+    return this.options.replicas.map(({ group, raft }) => ({
+      group,
+      milestones: raft.history.latest,
+      uncommitted: raft.history.uncommitted,
+    }));
   }
 
   /** The members that have another history than this node. */
@@ -144,7 +148,9 @@ export class Disputes extends Periodic {
 
   private contradictedBy(histories: Objection["histories"]): number | undefined {
     const own = new Map(this.options.replicas.map(({ group, raft }) => [group, raft.history]));
-    return histories.find(({ group, milestones }) => own.get(group)?.contradicts(milestones))?.group;
+    return histories.find(({ group, milestones, uncommitted }) =>
+      own.get(group)?.contradicts(milestones, uncommitted),
+    )?.group;
   }
 
   private objectIfOld(hello: Hello): ForgottenEntries | undefined {

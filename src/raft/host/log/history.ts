@@ -8,6 +8,9 @@
 // Within one log, neither terms nor timestamps ever fall. So "entry 101 has term 6" contradicts "entry 120 has term 5". A replica keeps such
 // *milestones* for its last terms, because the entries may be long compacted when the other node returns. Timestamps tell logs apart whose
 // terms are equal.
+//
+// Forgotten votes can give one term two leaders, and Raft would take their entries for the same. So within a term, even an entry counts that is
+// not known as committed. A restart makes such entries, because the stored commit index lags.
 import { assert } from "../../../base/primitives/index";
 import { wholeBatchMs } from "../../../storage/engine/index";
 import type { AppliedRecord } from "../../../storage/engine/index";
@@ -24,6 +27,8 @@ export interface Milestone {
 
 /** A term has two: its first entry, and its first timestamp. */
 const MAX_MILESTONES = 128;
+/** The last entries may have no timestamp, such as those of new leaders. */
+const MAX_TAIL_ENTRIES = 8;
 
 export class History {
   /** Oldest first. Each change makes a new array. */
@@ -33,6 +38,7 @@ export class History {
   /** Both are kept in memory, because a hello must not wait for the disk. */
   private last: Milestone;
   private lastTimed: Milestone;
+  private tailAtStart: Milestone | undefined;
 
   constructor(
     private readonly node: RawNode,
@@ -49,6 +55,12 @@ export class History {
     return [this.lastTimed, this.last].filter(({ term }) => term > 0);
   }
 
+  /** The last timestamp that this process has found in its log, until the commit index reaches that place. */
+  get uncommitted(): Milestone | undefined {
+    const tail = this.tailAtStart;
+    return tail !== undefined && tail.index > this.last.index ? tail : undefined;
+  }
+
   /** Takes the milestones of an earlier process. It may have ended before it stored the last ones, so these come from the log. */
   restore(stored: readonly Milestone[]): void {
     const replayed = this.milestones;
@@ -57,6 +69,7 @@ export class History {
     this.searchLog(Math.min(this.last.index, this.log.lastIndex()));
     const later = replayed.filter(({ index }) => index > (this.milestones.at(-1)?.index ?? 0));
     this.milestones = [...this.milestones, ...later].slice(-MAX_MILESTONES);
+    this.tailAtStart = this.searchTail();
   }
 
   committed(entries: readonly Entry[]): void {
@@ -74,9 +87,13 @@ export class History {
     if (index > this.last.index) this.last = { index, term, ms: 0 };
   }
 
-  contradicts(others: readonly Milestone[]): boolean {
-    return [...this.milestones, ...this.latest].some((own) =>
-      others.some((other) => isOutOfOrder(own, other) || isOutOfOrder(other, own)),
+  contradicts(others: readonly Milestone[], othersUncommitted?: Milestone): boolean {
+    const own = [...this.milestones, ...this.latest];
+    const { uncommitted } = this;
+    return (
+      own.some((one) => others.some((other) => excludes(one, other))) ||
+      [...others, othersUncommitted].some((other) => excludesWithinTerm(uncommitted, other)) ||
+      own.some((one) => excludesWithinTerm(one, othersUncommitted))
     );
   }
 
@@ -102,15 +119,25 @@ export class History {
   /** Adds the milestones after the newest one, up to the committed entry `end`. */
   private searchLog(end: number): void {
     const first = Math.max(this.log.firstIndex(), (this.milestones.at(-1)?.index ?? 0) + 1);
-    for (
-      let index = this.nextCandidate(first, end);
-      index <= end;
-      index = this.nextCandidate(index + 1, end)
-    ) {
-      const entries = this.log.entries(index, index + 1, 1);
-      assert(typeof entries !== "string", "the search for milestones stays within the log");
-      this.note(entries[0]!);
+    for (let index = this.nextCandidate(first, end); index <= end; index = this.nextCandidate(index + 1, end))
+      this.note(this.entryAt(index));
+  }
+
+  private searchTail(): Milestone | undefined {
+    const end = this.log.lastIndex();
+    const first = Math.max(this.log.firstIndex(), this.last.index + 1, end + 1 - MAX_TAIL_ENTRIES);
+    for (let index = end; index >= first; index--) {
+      const entry = this.entryAt(index);
+      const ms = msOf(entry);
+      if (ms > 0) return { index, term: entry.term, ms };
     }
+    return undefined;
+  }
+
+  private entryAt(index: number): Entry {
+    const entries = this.log.entries(index, index + 1, 1);
+    assert(typeof entries !== "string", "the search for milestones stays within the log");
+    return entries[0]!;
   }
 
   /** The first index from `start` on that can be a milestone. A binary search skips the rest of a term that has both. */
@@ -140,6 +167,14 @@ export class History {
 /** The timestamp of a fragment does not count, because the next leader may drop its unfinished batch. */
 function msOf({ type, data }: Entry): number {
   return type === EntryType.normal && data !== null ? wholeBatchMs(data) : 0;
+}
+
+function excludesWithinTerm(one: Milestone | undefined, other: Milestone | undefined): boolean {
+  return one !== undefined && one.term === other?.term && excludes(one, other);
+}
+
+function excludes(one: Milestone, other: Milestone): boolean {
+  return isOutOfOrder(one, other) || isOutOfOrder(other, one);
 }
 
 function isOutOfOrder(first: Milestone, second: Milestone): boolean {

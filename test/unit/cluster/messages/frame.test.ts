@@ -129,9 +129,16 @@ describe("golden bytes", () => {
   });
 
   test("a hello with committed entries", () => {
-    const histories = [{ group: 2, milestones: [{ index: 300, term: 5, ms: 7 }] }];
+    const histories = [{ group: 2, milestones: [{ index: 300, term: 5, ms: 7 }], uncommitted: undefined }];
     const bytes = encodeHello({ ...HELLO, lane: "bulk", histories });
     expect(bytes.toString("hex")).toMatch(/b2010b0802120708ac0210051807$/);
+    expect(decodeFrame(bytes).hello?.histories).toEqual(histories);
+  });
+
+  test("a hello with an entry that is not known as committed", () => {
+    const histories = [{ group: 2, milestones: [], uncommitted: { index: 300, term: 5, ms: 7 } }];
+    const bytes = encodeHello({ ...HELLO, lane: "bulk", histories });
+    expect(bytes.toString("hex")).toMatch(/b2010b08021a0708ac0210051807$/);
     expect(decodeFrame(bytes).hello?.histories).toEqual(histories);
   });
 
@@ -349,7 +356,9 @@ test("the schema describes what is written", () => {
     highestLevel: 2,
     clusterLevel: 1,
     lane: "commands",
-    histories: [{ group: 2, milestones: [{ index: 300, term: 5, ms: 7 }] }],
+    histories: [
+      { group: 2, milestones: [{ index: 300, term: 5, ms: 7 }], uncommitted: { index: 301, term: 5, ms: 8 } },
+    ],
     otherLogs: [{ group: 2, lastIndex: 300, generation: 7 }],
   } as const;
   expect(bySchema(encodeRaftBatch(PULSE))).toEqual({

@@ -45,7 +45,7 @@ const NEWS = {
     group: 2,
     generation: 1,
     acknowledgedIndex: 300,
-    histories: [{ group: 2, milestones: [{ index: 1, term: 1, ms: 1 }] }],
+    histories: [{ group: 2, milestones: [{ index: 1, term: 1, ms: 1 }], uncommitted: undefined }],
   },
 };
 
