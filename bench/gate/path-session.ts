@@ -7,7 +7,7 @@ import { requestOf } from "../dynamodb/loads";
 import type { Rig } from "../harness/index";
 import { LatencyRecord } from "../load/index";
 import type { GeneratorProcess, LatencySummary } from "../load/index";
-import { PROTOCOL_PORTS, portsOf, post, withFreePorts } from "../servers/index";
+import { PROTOCOL_PORTS, portsOf, post, withFlags, withFreePorts } from "../servers/index";
 import type { RunningCluster, ServerProcess } from "../servers/index";
 import type { PathBudgets } from "./budgets";
 import { paths } from "./paths";
@@ -65,10 +65,12 @@ export class PathSession {
     if (system === "leader" || system === "follower") {
       this.cluster ??= await rig.cluster({}, sides.subject);
       await this.cluster.setBalancer(false);
-    } else if (system === "redis-server") {
-      if (!servers.has(system)) servers.set(system, await rig.server(sides.reference));
+    } else if (system !== "unsynced node") {
+      const kind = system === "redis-server" ? sides.reference : sides.subject;
+      if (!servers.has(system)) servers.set(system, await rig.server(kind));
     } else if (!servers.has(system)) {
-      const node = await rig.server(await withFreePorts(sides.subject, PROTOCOL_PORTS));
+      const unsynced = withFlags(sides.subject, "--fsync", "never");
+      const node = await rig.server(await withFreePorts(unsynced, PROTOCOL_PORTS));
       servers.set(system, node);
       await createTable(portsOf(node).dynamodb, "small");
     }

@@ -1,9 +1,10 @@
 // The paths whose latency the gate limits: each protocol, and a cluster. A path is compared with a base that is measured right beside it,
 // on the same disk. Redis is compared with redis-server, and every other path with Redis on one node of Basalt.
+// The other protocols' node does not sync its log, because a slow disk would hide their cost.
 import type { Protocol } from "../servers/index";
 
 export interface Probe {
-  readonly system: "redis-server" | "one node" | "leader" | "follower";
+  readonly system: "redis-server" | "one node" | "unsynced node" | "leader" | "follower";
   readonly protocol: Protocol;
   readonly access: "read" | "write";
 }
@@ -13,20 +14,29 @@ export interface Path {
   readonly base: Probe;
 }
 
-function path(system: Probe["system"], protocol: Protocol, access: Probe["access"]): Path {
-  const baseSystem = system === "one node" && protocol === "redis" ? "redis-server" : "one node";
-  return { subject: { system, protocol, access }, base: { system: baseSystem, protocol: "redis", access } };
+const BASES = {
+  "one node": "redis-server",
+  "unsynced node": "unsynced node",
+  leader: "one node",
+  follower: "one node",
+} as const;
+
+function path(system: keyof typeof BASES, protocol: Protocol, access: Probe["access"]): Path {
+  return {
+    subject: { system, protocol, access },
+    base: { system: BASES[system], protocol: "redis", access },
+  };
 }
 
 export const paths = {
   "redis-read": path("one node", "redis", "read"),
   "redis-write": path("one node", "redis", "write"),
-  "dynamodb-read": path("one node", "dynamodb", "read"),
-  "dynamodb-write": path("one node", "dynamodb", "write"),
-  "grpc-read": path("one node", "grpc", "read"),
-  "grpc-write": path("one node", "grpc", "write"),
-  "http-read": path("one node", "http", "read"),
-  "http-write": path("one node", "http", "write"),
+  "dynamodb-read": path("unsynced node", "dynamodb", "read"),
+  "dynamodb-write": path("unsynced node", "dynamodb", "write"),
+  "grpc-read": path("unsynced node", "grpc", "read"),
+  "grpc-write": path("unsynced node", "grpc", "write"),
+  "http-read": path("unsynced node", "http", "read"),
+  "http-write": path("unsynced node", "http", "write"),
   // A read on the leader concerns no other node.
   "cluster-read": path("follower", "redis", "read"),
   "cluster-write": path("leader", "redis", "write"),
