@@ -55,7 +55,7 @@ export class History {
     return [this.lastTimed, this.last].filter(({ term }) => term > 0);
   }
 
-  /** The last timestamp that this process has found in its log, until the commit index reaches that place. */
+  /** The last entry with a timestamp that the log had at the start. undefined once the commit index has reached it. */
   get uncommitted(): Milestone | undefined {
     const tail = this.tailAtStart;
     return tail !== undefined && tail.index > this.last.index ? tail : undefined;

@@ -25,7 +25,7 @@ const FAR_BYTES = 512 * MIB;
 const LEAST_SHARE = 1 / 4;
 /** The caches change in steps of this part of the budget, so that small swings evict nothing. */
 const STEP_SHARE = 1 / 64;
-/** Collections that the governor starts take at most this part of the time: while they may free much or enough memory, and otherwise. */
+/** The governor's full collections take at most this part of the time: while they may free much or enough memory, and otherwise. */
 const [USEFUL_SHARE, FUTILE_SHARE] = [1 / 6, 1 / 50];
 /** An excess begins and ends only when it has lasted this long, so a size that swings around the limit does not fill the log. */
 const [EXCESS_BEGINS_MS, EXCESS_ENDS_MS] = [5000, 30_000];
@@ -37,7 +37,7 @@ export interface GovernedProcess {
   freeBytes(): number;
   releaseFree(done: () => void): void;
   collectGarbage(): void;
-  /** Much quicker, but frees only what has died soon after it was made. */
+  /** Much quicker, but frees only short-lived objects. */
   collectYoungGarbage(): void;
   hotRowsBytes(): number;
   limitHotRows(bytes: number): void;
@@ -69,7 +69,7 @@ export class MemoryGovernor extends Periodic {
   private blockCacheBytes: number;
   private isReleasing = false;
   private reading = { atMs: 0, usedBytes: 0 };
-  /** What the last collection of either kind has left. */
+  /** The bytes in use after the last collection, full or young. */
   private leftBytes = 0;
   private collected = { startedMs: 0, tookMs: 0, leftBytes: 0, isUseful: true };
 
@@ -151,7 +151,7 @@ export class MemoryGovernor extends Periodic {
     const { clock, process } = this.options;
     const startedMs = clock.monotonicMs();
     const last = this.collected;
-    // What has come since a futile collection may be garbage.
+    // Growth since a futile collection may be garbage.
     const isPromising = last.isUseful || usedBytes - last.leftBytes > HEADROOM_BYTES / 2;
     const dueMs = last.startedMs + last.tookMs / (isPromising ? USEFUL_SHARE : FUTILE_SHARE);
     const isDue = startedMs >= dueMs;
