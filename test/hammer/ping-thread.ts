@@ -63,9 +63,13 @@ function watchOwnPauses(): void {
 }
 
 async function sendPings(): Promise<void> {
+  let hasStarted = false;
   for (;;) {
     try {
       const client = await RedisClient.connect(ownPort);
+      // A starting member holds even PING until a leader has sent it the users. A request for data is answered only after that wait.
+      if (!hasStarted) await client.send("EXISTS", "ping-watch");
+      hasStarted = true;
       for (;;) {
         begin();
         await client.send("PING");

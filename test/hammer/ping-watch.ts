@@ -18,7 +18,7 @@ export class PingWatch {
   private readonly workers = new Map<number, Worker>();
 
   constructor(
-    private readonly server: ServerUnderTest,
+    private readonly server: Pick<ServerUnderTest, "nodes">,
     private readonly alarm: Alarm,
     private readonly limitMs: number,
   ) {
@@ -38,7 +38,7 @@ export class PingWatch {
       this.slowestMs = Math.max(this.slowestMs, elapsedMs);
       if (elapsedMs > this.limitMs) {
         this.alarm.raise(
-          `A PING on another connection took more than ${this.limitMs} ms: ${Math.round(elapsedMs)} ms. ` +
+          `A PING on port ${node.port} took more than ${this.limitMs} ms: ${Math.round(elapsedMs)} ms. ` +
             `The server's main thread was seen: ${seen || "never"}.`,
         );
       }
