@@ -12,6 +12,7 @@ const SESSION = String.raw`
   ask() { exec 3<>/dev/tcp/127.0.0.1/6379 && printf '%s\r\nQUIT\r\n' "$1" >&3 && tr -d '\r' <&3; }
   began=$(date +%s%3N)
   npm install --global --ignore-scripts --prefix /usr/local /release.tgz
+  echo "installed after $(($(date +%s%3N) - began)) ms"
   setpriv --reuid nobody --regid nogroup --clear-groups basalt serve --data-dir /tmp/data --grpc-port 7379 &
   until (ask PING) 2>/dev/null | grep PONG; do kill -0 $!; ((SECONDS < 100)); sleep 0.05; done
   echo "first PONG after $(($(date +%s%3N) - began)) ms"
@@ -63,7 +64,8 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
 
   const said = runInDebian(root, SESSION, { hasNetwork: false });
   const elapsedMs = Number(/first PONG after (\d+) ms/.exec(said)?.[1]);
-  reportLine(`- from the package to the first PONG: ${elapsedMs} ms`);
+  const installMs = Number(/installed after (\d+) ms/.exec(said)?.[1]);
+  reportLine(`- from the package to the first PONG: ${elapsedMs} ms, of which npm takes ${installMs} ms`);
   expect(said).toContain("\n[3]\n");
   expect(said).toContain("\n*2\n:1\n$4\nbook\n");
   expect(said).toContain("\n*2\n:1\n$4\narea\n");
