@@ -14,6 +14,7 @@ const HEAD = `# Long tests
 
 \`npm run test:long\` runs all parts, and \`npm run test:long -- PART\` runs one. Each section has the last run of its part. After a failure,
 it also names the commit on which the part last passed. A \`+\` marks a commit with uncommitted changes.
+Parts may have run side by side, which can double their times. [The manual](../docs/performance.md) has the figures of a quiet machine.
 `;
 const NOT_RUN = "No run is recorded.";
 
