@@ -19,6 +19,11 @@ const MiB = 1024 * 1024;
 export const CALL_LIMITS: CallLimits = { openCalls: 10_000, heldBytes: 256 * MiB, stallMs: 60_000 };
 
 const STREAMS_PER_CONNECTION = 1000;
+/**
+ * A client resets the stream of each call that it cancels, or whose deadline it has missed. By default, Node ends a connection after 1,000
+ * resets. This limit lets a client reset all its open calls five times a second.
+ */
+const RESETS_PER_SECOND = 5 * STREAMS_PER_CONNECTION;
 const MAX_HEADER_BYTES = 16 * 1024;
 /** A known caller may send this much ahead. Others keep HTTP/2's 64 KiB. */
 const WINDOW_BYTES = 4 * MiB;
@@ -68,11 +73,11 @@ export class GrpcServer {
     settings: { maxConcurrentStreams: STREAMS_PER_CONNECTION, maxHeaderListSize: MAX_HEADER_BYTES },
     // In MB. Node's own limit would reset streams without a status, so `heldBytes` is reached first.
     maxSessionMemory: (2 * CALL_LIMITS.heldBytes) / MiB,
-    // A client resets the stream of each call that it cancels, or whose deadline it has missed. By default, Node ends a connection after
-    // 1,000 resets. These limits let a client reset all its open calls five times a second. The burst bounds memory: a reset stream makes
-    // room for the next one at once, but keeps about 5 KiB until the turn ends.
-    streamResetBurst: 5000,
-    streamResetRate: 5000,
+    streamResetBurst: RESETS_PER_SECOND,
+    streamResetRate: RESETS_PER_SECOND,
+    // Node counts a reset stream as open until the turn ends, and refuses the calls for which that leaves no room. By default, 100 refusals
+    // in a row end the connection, although its client has kept to the limit.
+    maxSessionRejectedStreams: RESETS_PER_SECOND + STREAMS_PER_CONNECTION,
   });
 
   constructor(

@@ -141,22 +141,48 @@ test("thousands of deadlines that a busy server misses end no other call", async
   expect([[...hasty], [...patient], events.length]).toEqual([["DEADLINE_EXCEEDED"], ["OK"], 1]);
 });
 
-test("over a thousand resets of calls that were answered already end no other call", async () => {
-  const server = await start();
-  await kvClient(server).put("k", "v");
-  const client = new LateClient(server.ports["kv"]!);
-  clients.push(client);
-  const patient = client.begin(60_000);
-  for (let round = 0; round < 2; round++) {
-    const hasty = Array.from({ length: 700 }, () => client.begin(600));
-    for (const call of hasty) client.sendRequest(call);
-    await sleep(700);
-    for (const call of hasty) client.reset(call);
+describe("resets end no other call", () => {
+  const many = (client: LateClient): number[] => Array.from({ length: 700 }, () => client.begin(600));
+
+  async function expectToSurvive(trouble: (client: LateClient, server: BasaltProcess) => Promise<void>) {
+    const server = await start();
+    await kvClient(server).put("k", "v");
+    const client = new LateClient(server.ports["kv"]!);
+    clients.push(client);
+    const patient = client.begin(60_000);
+    await trouble(client, server);
+    client.sendRequest(patient);
+    const hasEnded = (): boolean => client.isClosed || client.answered.has(patient);
+    await eventually(60_000, "the call gets no answer", () => hasEnded() || undefined);
+    expect([client.answered.has(patient), client.goAways.filter((code) => code !== 0)]).toEqual([true, []]);
   }
-  client.sendRequest(patient);
-  const hasEnded = (): boolean => client.isClosed || client.answered.has(patient);
-  await eventually(60_000, "the call gets no answer", () => hasEnded() || undefined);
-  expect([client.answered.has(patient), client.goAways.filter((code) => code !== 0)]).toEqual([true, []]);
+
+  test("over a thousand, of calls that were answered already", () =>
+    expectToSurvive(async (client) => {
+      for (let round = 0; round < 2; round++) {
+        const hasty = many(client);
+        for (const call of hasty) client.sendRequest(call);
+        await sleep(700);
+        for (const call of hasty) client.reset(call);
+      }
+    }));
+
+  test("those that a paused server reads together with the next calls", () =>
+    expectToSurvive(async (client, server) => {
+      const roundTrip = async (): Promise<void> => {
+        client.ping();
+        await eventually(60_000, "the PING gets no answer", () => client.hasPong || undefined);
+      };
+      // The limit on calls holds once the client has acknowledged it.
+      await roundTrip();
+      const hasty = many(client);
+      await roundTrip();
+      server.signal("SIGSTOP");
+      for (const call of hasty) client.reset(call);
+      for (let round = 0; round < 3; round++) for (const call of many(client)) client.reset(call);
+      await sleep(100);
+      server.signal("SIGCONT");
+    }));
 });
 
 describe("with TLS", () => {

@@ -64,6 +64,7 @@ export class LateClient {
 
   /** The server answers when it has read all earlier frames. */
   ping(): void {
+    this.hasPong = false;
     this.send(Type.ping, 0, 0, Buffer.alloc(8));
   }
 
