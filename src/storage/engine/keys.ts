@@ -21,6 +21,7 @@ import {
   putU32,
   slotOf,
   slotOfString,
+  textOf,
   writeText,
 } from "../../base/primitives/index";
 import type { ByteString } from "../../base/primitives/index";
@@ -52,13 +53,14 @@ export function getU32String(text: ByteString, at: number): number {
   );
 }
 
+const prefixBytes = Buffer.alloc(HEADER_KEY_PREFIX_BYTES);
+
 function placedPrefix(space: number, db: number, userKey: ByteString): ByteString {
-  return (
-    String.fromCharCode(space) +
-    u32String(db) +
-    u16String(slotOfString(userKey)) +
-    u32String(keyHashOfString(userKey))
-  );
+  putU32(prefixBytes, 1, db);
+  putU16(prefixBytes, 5, slotOfString(userKey));
+  putU32(prefixBytes, 7, keyHashOfString(userKey));
+  prefixBytes[0] = space;
+  return textOf(prefixBytes, 0, HEADER_KEY_PREFIX_BYTES);
 }
 
 /** The key of a user key's header row. `db` is the physical id of the database. */

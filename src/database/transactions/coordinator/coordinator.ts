@@ -13,6 +13,7 @@ import type { LeaderEvents } from "./decision";
 import { OptimisticReads } from "./optimistic-reads";
 import { Habits } from "./habits";
 import { PopQuestions } from "./pop-questions";
+import { afterSizePause } from "./size-pause";
 import { TransactionAttempt } from "./transaction-attempt";
 import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
 import type { TransactionCommand, TransactionEnd } from "./transaction-command";
@@ -106,7 +107,9 @@ export class Coordinator {
       },
     };
     const transaction = new Transaction(this.options, command, scope, earlier);
-    transaction.begin();
+    // A blind write gets its first attempt even if its client leaves at once.
+    if (command.blindEffects !== undefined) transaction.begin();
+    else afterSizePause(this.options.scheduler, command.keys.length, () => transaction.begin());
     return transaction;
   }
 

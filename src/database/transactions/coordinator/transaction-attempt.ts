@@ -16,7 +16,7 @@ import type { KeyWaiter } from "../../kv/index";
 import type { Effect } from "../effects";
 import { askForData } from "./data-question";
 import { Decision } from "./decision";
-import type { DecisionScope } from "./decision";
+import type { DecisionScope, Part } from "./decision";
 import { Evaluation } from "./evaluation";
 import type { EvaluationSurroundings } from "./evaluation";
 import { LOCK_ALL_KEYS, effectsByGroup } from "./group-effects";
@@ -24,6 +24,7 @@ import type { Attempt, HlcTime, TransactionAnswer, TransactionKey, TransactionOu
 import { evaluateOnLeaders } from "./leader-evaluation";
 import { ReadSet, sizeOf } from "./read-set";
 import type { WantedRows } from "./read-set";
+import { afterSizePause } from "./size-pause";
 import type { DividedCommands, TransactionCommand } from "./transaction-command";
 import { rowOfKey } from "../transaction-keys";
 
@@ -132,7 +133,9 @@ export class TransactionAttempt {
     if (this.firstLocks === "allKeys") return this.lockAllKeys();
     if (headers.length === 0) return this.readClock();
     // Reads that lock their keys wait by age (group/lock-queue.ts), so all groups can be asked at once.
-    this.rows.fetch(headers, () => this.evaluate());
+    afterSizePause(this.scope.scheduler, headers.length, () =>
+      this.rows.fetch(headers, () => this.evaluate()),
+    );
   }
 
   /** The command reads the keys of whole databases, or changes rows that belong to no key. It runs, or runs again, when all keys are locked in all groups. */
@@ -164,7 +167,7 @@ export class TransactionAttempt {
     return this.rows.used;
   }
 
-  /** The prepares have left, so the attempt may take effect. */
+  /** The prepares have left, or are about to. So the attempt may take effect. */
   get isPreparing(): boolean {
     return this.decision !== undefined;
   }
@@ -320,19 +323,25 @@ export class TransactionAttempt {
     // Two swaps of databases may cancel each other, and then no group would answer.
     if (this.groups.size === 0) return this.committed(0);
     const locks = this.hasAllKeys ? [LOCK_ALL_KEYS] : [];
-    this.decision = new Decision(this.scope, this.attempt, this.groups, {
+    const decision = new Decision(this.scope, this.attempt, this.groups, {
       committed: (index) => this.committed(index),
       refused: (outcome, group) => this.refused(outcome, group),
       aborted: () => this.fail({ kind: "refused", floor: this.attempt.started }),
       unknown: () => this.fail({ kind: "unknown" }),
     });
-    this.decision.prepare((group) => ({
+    this.decision = decision;
+    const partOf = (group: number): Part => ({
       clock,
       effects: [...locks, ...(byGroup.get(group) ?? [])],
       hasRead: this.watching.has(group),
       isBlind: this.command?.blindEffects !== undefined,
       judgedMs: this.rows.judgedMs,
-    }));
+    });
+    let count = 0;
+    for (const effects of byGroup.values()) count += effects.length;
+    afterSizePause(this.scope.scheduler, count, () => {
+      if (!this.hasEnded) decision.prepare(partOf);
+    });
   }
 
   /** Every group has prepared, so the transaction will take effect everywhere. */

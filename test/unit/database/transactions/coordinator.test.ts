@@ -161,6 +161,34 @@ test("a transaction reads its keys, prepares all groups, and tells them of the c
   expect(two!.clock.ms).toBe(5000);
 });
 
+describe("a transaction of very many keys leaves the node time for other work", () => {
+  const keys = Array.from({ length: 20_000 }, (_, at) => `key${at}`);
+  const setAll = commandOf(keys, (session) => {
+    for (const key of keys) set(session, key, "1");
+  });
+
+  test("before it begins, reads and prepares", () => {
+    const groups = new Groups();
+    groups.coordinator.run(setAll, () => undefined);
+    const kindsAfter = (ms: number): string[] => {
+      groups.scheduler.pass(ms);
+      return [...new Set(groups.requests.map(({ request }) => request.kind))];
+    };
+    const seen = Array.from({ length: 40 }, () => kindsAfter(1).join());
+    expect([seen[15], seen[25], seen[39]]).toEqual(["", "read", "read,prepare,commit"]);
+  });
+
+  test.each([5, 15])("and asks no group if its client leaves after %i ms", (ms) => {
+    const groups = new Groups();
+    const ends: TransactionEnd[] = [];
+    const transaction = groups.coordinator.run(setAll, (end) => ends.push(end));
+    for (let passed = 0; passed < ms; passed++) groups.scheduler.pass(1);
+    transaction.cancel();
+    groups.scheduler.pass(STEP_MS);
+    expect([ends, groups.requests]).toEqual([["leaderless"], []]);
+  });
+});
+
 test("a group that was added later takes part in FLUSHALL", () => {
   const groups = new Groups();
   groups.sites.push({ group: 3, leader: 2, term: 1, evaluator: undefined });

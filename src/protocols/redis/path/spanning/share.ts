@@ -30,6 +30,8 @@ export type SharedAnswer = WriteReply | "unknown" | "alone";
 
 /** Commands that need no rows from other nodes are quick, so more of them share a transaction. */
 const MAX_DIVIDED_COMMANDS = 512;
+/** The line keeps a set of the keys. For a huge MSET, building it takes longer than others would wait for them. */
+const MAX_NAMED_KEYS = 100_000;
 const ASTERISK = 0x2a;
 
 export class Share implements Sharer {
@@ -95,7 +97,7 @@ export class Share implements Sharer {
     const keys = commands.flatMap(({ args, command }) =>
       keyPositions(command.spec, args).map((at) => args.string(at)),
     );
-    if (!onlyReads) this.keys = keys;
+    if (!onlyReads && keys.length <= MAX_NAMED_KEYS) this.keys = keys;
     let name = `${way} ${onlyReads} ${database} ${protocol} ${trace === undefined ? 0 : id}`;
     if (way === "coordinator") name += ` ${user.name}`;
     // A script may take long, or lock all keys. Only those that would meet its locks anyway share its fate.
