@@ -30,7 +30,7 @@ export type SharedAnswer = WriteReply | "unknown" | "alone";
 
 /** Commands that need no rows from other nodes are quick, so more of them share a transaction. */
 const MAX_DIVIDED_COMMANDS = 512;
-/** The line keeps a set of the keys. For a huge MSET, building it takes longer than others would wait for them. */
+/** Other clients wait in line for the keys of a running transaction. Beyond this many, listing them takes too long, so they wait at the locks. */
 const MAX_NAMED_KEYS = 100_000;
 const ASTERISK = 0x2a;
 
