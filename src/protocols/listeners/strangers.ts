@@ -1,7 +1,7 @@
 // The connections of a port that have not logged in. Serving one takes memory, so only some are served at a time. The others wait, unread.
 //
 //   queued ──a place is free──▶ served ──a request logs in──▶ known
-//                                 └──after `graceMs`──▶ overdue: it gives way as soon as another connection waits
+//                                 └──its graces are over──▶ overdue: it gives way as soon as another connection waits
 //
 // So hundreds of clients can log in at once, and idle connections delay a real client by no more than `graceMs`. The newest connection of the
 // host with the fewest is served first, because a flood is older or larger.
@@ -23,6 +23,12 @@ export const STRANGER_LIMITS: StrangerLimits = {
   graceMs: 2000,
   strangerMs: 10_000,
 };
+
+/**
+ * A login with TLS takes up to three round trips, and a busy node needs seconds for each when hundreds come at once. With only one grace,
+ * it would end them all before the first had finished, and the next ones likewise. So whoever sends something in a grace gets another.
+ */
+const MAX_GRACES = 3;
 
 interface Stranger {
   readonly host: string;
@@ -85,16 +91,20 @@ export class Strangers {
     const stranger = this.all.get(socket)!;
     this.served.enter(socket, stranger.host, Infinity);
     stranger.timeout.refresh();
+    void stranger.serve().then(() => this.beginGrace(socket, stranger, 1, 0));
+  }
+
+  private beginGrace(socket: Socket, stranger: Stranger, grace: number, bytesRead: number): void {
+    if (!this.served.has(socket)) return;
     const endGrace = (): void => {
       if (!this.served.has(socket)) return;
+      if (grace < MAX_GRACES && socket.bytesRead > bytesRead)
+        return this.beginGrace(socket, stranger, grace + 1, socket.bytesRead);
       this.overdue.enter(socket, stranger.host, Infinity);
       this.serveQueued();
     };
-    void stranger.serve().then(() => {
-      // After a busy moment, timers run before input is read. A login that has arrived must come first.
-      if (this.served.has(socket))
-        stranger.grace = setTimeout(() => setImmediate(endGrace), this.limits.graceMs).unref();
-    });
+    // After a busy moment, timers run before input is read. A login that has arrived must come first.
+    stranger.grace = setTimeout(() => setImmediate(endGrace), this.limits.graceMs).unref();
   }
 
   private drop(socket: Socket): void {

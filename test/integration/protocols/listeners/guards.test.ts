@@ -6,10 +6,12 @@ import { request as httpRequest } from "node:http";
 import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { RequestOptions } from "node:https";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { STRANGER_LIMITS } from "../../../../src/protocols/listeners/index";
 import { eventually } from "../../../support/cluster/deadlines";
 import { basic } from "../http/router/router-client";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../../../support/processes/basalt-process";
@@ -216,7 +218,7 @@ describe("with TLS", () => {
     expect((await server.stop()).code).toBe(0);
   });
 
-  test("plain HTTP is told so, `basalt tokens` turns to TLS, and 300 clients can log in at once", async () => {
+  test("plain HTTP is told so, `basalt tokens` turns to TLS, and clients that had to queue can log in", async () => {
     const { ports } = await start(...flags, "--requirepass", "main");
     expect(await ask(ports["router"], "/v1/tables")).toMatch(/^400 .*TLS_REQUIRED/);
     const rotate = [
@@ -234,9 +236,15 @@ describe("with TLS", () => {
     expect((await run(process.execPath, [...rotate, "--tls-ca", file("cert")])).stdout).toContain(
       "signs all new tokens",
     );
+    // Silent connections take the places. With handshakes of its own for all of them, this process would be too slow on a busy machine.
+    const silent = Array.from({ length: STRANGER_LIMITS.strangers }, () =>
+      connect(ports["router"]!, "127.0.0.1").on("error", () => undefined),
+    );
+    clients.push(...silent.map((socket) => ({ close: () => socket.destroy() })));
+    await Promise.all(silent.map((socket) => once(socket, "connect")));
     const logIn = (): Promise<string> =>
       ask(ports["router"], "/v1/tables", { ca, headers: basic("default", "main") });
-    expect(new Set(await Promise.all(Array.from({ length: 300 }, logIn)))).toEqual(
+    expect(new Set(await Promise.all(Array.from({ length: 40 }, logIn)))).toEqual(
       new Set(['200 {"tables":[],"next":null}']),
     );
   });

@@ -13,3 +13,29 @@ test("a full queue ends a connection of the host that has the most", () => {
   strangers.close();
   expect(ended).toEqual(["greedy"]);
 });
+
+describe("while another connection waits", () => {
+  beforeEach(() => void jest.useFakeTimers());
+  afterEach(() => void jest.useRealTimers());
+
+  // One that never stops sending would hold its place until `strangerMs`.
+  test.each([
+    [0, 1],
+    [1, 2],
+    [2, 3],
+    [4, 3],
+  ])("one that sends something in its first %i graces has %i of them", async (sending, graces) => {
+    const [served, waiting] = [{ bytesRead: 0 }, { bytesRead: 0 }];
+    const end = jest.fn();
+    const strangers = new Strangers({ ...STRANGER_LIMITS, strangers: 1 }, end);
+    for (const socket of [served, waiting])
+      strangers.enter(socket as Socket, "host", () => Promise.resolve());
+    let passed = 0;
+    while (end.mock.calls.length === 0) {
+      if (passed++ < sending) served.bytesRead++;
+      await jest.advanceTimersByTimeAsync(STRANGER_LIMITS.graceMs + 10);
+    }
+    expect(end.mock.calls[0]![0]).toBe(served);
+    expect(passed).toBe(graces);
+  });
+});
