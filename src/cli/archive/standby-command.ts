@@ -7,7 +7,7 @@ import type { ValuesOf } from "../../base/config/index";
 import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import {
-  LIST_TIMEOUT_MS,
+  ANSWER_TIMEOUT_MS,
   PROMOTION_MS,
   cancelSwitch,
   reasonOf,
@@ -148,7 +148,7 @@ async function untilPrimary(standby: ClusterClient, moment: string): Promise<voi
   for (const endMs = Date.now() + RESTART.timeoutMs; Date.now() < endMs; await sleep(RESTART.pollMs)) {
     // A closed connection would wait a second before it tries again.
     standby.admin.close();
-    const status = await standby.ask("standbyStatus", {}, LIST_TIMEOUT_MS).catch(reasonOf);
+    const status = await standby.ask("standbyStatus", {}, ANSWER_TIMEOUT_MS).catch(reasonOf);
     if (status instanceof BasaltError) continue;
     if (!status.isStandby) return;
     if (status.cause === "left") throw new BasaltError("ABORTED", status.problem);

@@ -6,9 +6,12 @@ import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { unchangedText } from "../../tools/terminal/index";
 import { clusterStatus } from "./cluster-status";
-import { LIST_TIMEOUT_MS, checkReplicas, reasonOf } from "../../tools/admin-client/index";
+import { checkReplicas, reasonOf } from "../../tools/admin-client/index";
 import type { Comparison, RaftGroupClient } from "../../tools/admin-client/index";
 import { leaderIn, statusText } from "./raft-status";
+
+/** After this, `status` shows a node as silent. */
+const LIST_TIMEOUT_MS = 5000;
 
 export const RAFT = clusterCommand({
   description:

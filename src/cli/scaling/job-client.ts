@@ -4,7 +4,7 @@ import { BasaltError } from "../../base/primitives/index";
 import { badOption } from "../../base/config/index";
 import type { JobMessage, SubmitJobRequest } from "../../cluster/control/index";
 import { FIRST_GROUP } from "../../database/routing/index";
-import { LIST_TIMEOUT_MS } from "../../tools/admin-client/index";
+import { ANSWER_TIMEOUT_MS } from "../../tools/admin-client/index";
 import type { ClusterClient } from "../cluster-client";
 import { ProgressLine } from "../../tools/terminal/index";
 import { endText, planText, progressText } from "./job-text";
@@ -30,7 +30,7 @@ export function refuseJobOptions({ call }: ClusterClient, owner = "commands that
 /** `address` is the node that is asked for the leader. */
 export async function listJobs(cluster: ClusterClient, address?: string): Promise<readonly JobMessage[]> {
   const leader = await cluster.group(FIRST_GROUP, address).leader();
-  return (await cluster.admin.call(leader, "listJobs", {}, LIST_TIMEOUT_MS)).jobs;
+  return (await cluster.admin.call(leader, "listJobs", {}, ANSWER_TIMEOUT_MS)).jobs;
 }
 
 /** Submits a job, and prints what becomes of it. Returns whether all is well. */

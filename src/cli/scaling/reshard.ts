@@ -2,7 +2,7 @@
 import { BasaltError, SLOT_COUNT } from "../../base/primitives/index";
 import type { JobMessage, KeysMessage } from "../../cluster/control/index";
 import { jobOptions } from "../../base/config/index";
-import { LIST_TIMEOUT_MS } from "../../tools/admin-client/index";
+import { ANSWER_TIMEOUT_MS } from "../../tools/admin-client/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { unchangedText } from "../../tools/terminal/index";
@@ -69,7 +69,7 @@ function steering(
     const steered = await cluster.askLeader(
       "steerJob",
       { job, action: cluster.call.action },
-      LIST_TIMEOUT_MS,
+      ANSWER_TIMEOUT_MS,
     );
     const hadNoEffect = before !== undefined && reached.includes(before.state);
     cluster.show(steered, hadNoEffect ? unchangedText(`Job ${job} ${result}`) : `Job ${job} ${result}.\n`);

@@ -3,7 +3,7 @@ import { BasaltError, SLOT_COUNT } from "../../base/primitives/index";
 import { badOption, jobOptions } from "../../base/config/index";
 import { slotKey, slotOfRouteKey } from "../../cluster/control/index";
 import type { RouteMessage } from "../../cluster/control/index";
-import { LIST_TIMEOUT_MS } from "../../tools/admin-client/index";
+import { ANSWER_TIMEOUT_MS } from "../../tools/admin-client/index";
 import { JSON_SWITCH, clusterCommand } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
 import { tableText } from "../../tools/terminal/index";
@@ -34,7 +34,7 @@ each slot belongs to one shard. Any node will do.`,
       meaning: "show how many slots each shard owns, or the routes of one shard",
       async run(cluster, group?: string) {
         if (group === undefined) return showGroups(cluster);
-        const { routes } = await cluster.ask("listRoutes", {}, LIST_TIMEOUT_MS);
+        const { routes } = await cluster.ask("listRoutes", {}, ANSWER_TIMEOUT_MS);
         const own = routes.filter(({ raftGroupId }) => String(raftGroupId) === group);
         if (own.length === 0) throw new BasaltError("NOT_FOUND", `No shard \`${group}\` owns any slots.`);
         showRoutes(cluster, own);
@@ -66,7 +66,7 @@ each slot belongs to one shard. Any node will do.`,
 async function split(cluster: ClusterClient, text: string): Promise<void> {
   const slot = /^[0-9]+$/.test(text) ? Number(text) : SLOT_COUNT;
   if (slot >= SLOT_COUNT) throw cluster.call.misuse(`\`${text}\` is not a slot from 0 to ${SLOT_COUNT - 1}`);
-  const { catalogVersion, routes } = await cluster.askLeader("listRoutes", {}, LIST_TIMEOUT_MS);
+  const { catalogVersion, routes } = await cluster.askLeader("listRoutes", {}, ANSWER_TIMEOUT_MS);
   const { route, start } = routes.map(rangeOf).find(({ start, end }) => start <= slot && slot < end)!;
   if (start === slot)
     throw new BasaltError("INVALID_ARGUMENT", `Slot ${slot} is already the first one of route ${route}.`);
@@ -80,7 +80,7 @@ function rangeOf({ routeId, raftGroupId, start, end }: RouteMessage): SlotRange 
 }
 
 async function showGroups(cluster: ClusterClient): Promise<void> {
-  const { catalogVersion, shards: groups } = await cluster.ask("listShards", {}, LIST_TIMEOUT_MS);
+  const { catalogVersion, shards: groups } = await cluster.ask("listShards", {}, ANSWER_TIMEOUT_MS);
   const placement = new Map((await cluster.placement()).shards.map((placed) => [placed.shard, placed]));
   const showsNodes = [...placement.values()].some(({ isEverywhere }) => !isEverywhere);
   const rows = groups.map(({ groupId, slots, routes }) => {

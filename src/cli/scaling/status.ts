@@ -5,13 +5,14 @@ import { clusterOptions } from "../../base/config/index";
 import { standbyText } from "../archive/standby-command";
 import { JSON_SWITCH, withCluster } from "../cluster-client";
 import type { ClusterClient } from "../cluster-client";
-import { LIST_TIMEOUT_MS, reasonOf } from "../../tools/admin-client/index";
+import { reasonOf } from "../../tools/admin-client/index";
 import { epilogueOf, subcommand } from "../subcommand";
 import { timeText } from "../../tools/terminal/index";
 import { BALANCER_CALLS } from "./balancer";
 import { nodesText, problemsText, shardsText, stateOf } from "./nodes";
 
 const MAX_LISTED_SHARDS = 8;
+const ARCHIVE_TIMEOUT_MS = 15_000;
 
 export const STATUS = subcommand({
   usage: "[OPTIONS]",
@@ -26,7 +27,7 @@ export const STATUS = subcommand({
 async function showStatus(cluster: ClusterClient): Promise<boolean> {
   const { address } = await cluster.admin.entrance();
   // Only the archive needs a leader. The rest must show also while there is none.
-  const archive = await cluster.askLeader("archiveStatus", {}, 3 * LIST_TIMEOUT_MS).catch(reasonOf);
+  const archive = await cluster.askLeader("archiveStatus", {}, ARCHIVE_TIMEOUT_MS).catch(reasonOf);
   const [standby, health, list, levels] = await Promise.all([
     cluster.ask("standbyStatus", {}).then((status) => (status.isStandby ? status : undefined)),
     cluster.ask("getHealth", {}),

@@ -3,9 +3,8 @@ import type { PlacementMessage } from "../../cluster/control/index";
 import { FIRST_GROUP } from "../../database/routing/index";
 import type { AdminMethods, RequestOf, ResponseOf } from "./admin-client";
 import type { EntranceClient } from "./entrance";
-import { RaftGroupClient } from "./raft-group";
+import { ANSWER_TIMEOUT_MS, RaftGroupClient } from "./raft-group";
 
-export const LIST_TIMEOUT_MS = 5000;
 /** The cluster waits up to ten minutes for the store of its archive. */
 export const STORE_TIMEOUT_MS = 660_000;
 
@@ -44,6 +43,6 @@ export class ClusterCalls {
 
   /** Which nodes have which shards. */
   placement(): Promise<PlacementMessage> {
-    return this.ask("getPlacement", {}, LIST_TIMEOUT_MS);
+    return this.ask("getPlacement", {}, ANSWER_TIMEOUT_MS);
   }
 }

@@ -17,7 +17,7 @@ import type { ValuesOf, clusterOptions } from "../../base/config/index";
 import { SECRET_HEADER } from "../../cluster/peers/index";
 import { AdminClient, NoAnswer } from "./admin-client";
 import type { AdminMethods, RequestOf, ResponseOf } from "./admin-client";
-import { reasonOf } from "./raft-group";
+import { ANSWER_TIMEOUT_MS, reasonOf } from "./raft-group";
 
 export interface Entrance {
   readonly address: string;
@@ -26,8 +26,6 @@ export interface Entrance {
 }
 
 const DEFAULTS = [DEFAULT_GRPC_PORT, DEFAULT_ADMIN_PORT].map((port) => `127.0.0.1:${port}`);
-/** A node that is busy may take a few seconds. */
-const GREETING_MS = 10_000;
 const TLS_PROBE_MS = 1000;
 const NOT_CONNECTED = /ECONNREFUSED|E(HOST|NET)UNREACH|ETIMEDOUT|Name resolution/;
 const WHICH_PORT = `--address takes a node's --grpc-port (${DEFAULT_GRPC_PORT} in a cluster) or its --admin-port (${DEFAULT_ADMIN_PORT} on a node alone).`;
@@ -78,12 +76,14 @@ export class EntranceClient extends AdminClient {
   private async find(): Promise<Entrance> {
     const reasons: string[] = [];
     for (const address of this.candidates) {
-      const answer = await this.callThrough(address, address, "listPorts", {}, GREETING_MS).catch(reasonOf);
+      const answer = await this.callThrough(address, address, "listPorts", {}, ANSWER_TIMEOUT_MS).catch(
+        reasonOf,
+      );
       if (!(answer instanceof BasaltError)) return { address, ports: answer };
       if (answer.code === "DEADLINE_EXCEEDED")
         throw new NoAnswer(
           address,
-          `it was silent for ${GREETING_MS / 1000} s`,
+          `it was silent for ${ANSWER_TIMEOUT_MS / 1000} s`,
           `Check the address. ${WHICH_PORT}`,
         );
       if (answer.code === "UNAUTHENTICATED") throw this.explainLogin(answer);

@@ -1,6 +1,6 @@
 // `raft check`: compares the replicas of a group while it is in use.
 import { BasaltError } from "../../base/primitives/index";
-import { reasonOf } from "./raft-group";
+import { ANSWER_TIMEOUT_MS, reasonOf } from "./raft-group";
 import type { MemberStatus, RaftGroupClient } from "./raft-group";
 
 /**
@@ -30,7 +30,7 @@ export async function checkReplicas(
   wanted: readonly number[],
   print: (text: string) => void,
 ): Promise<Comparison> {
-  const members = await group.members();
+  const members = await group.members(ANSWER_TIMEOUT_MS);
   const index = await mark(
     group,
     members.filter(({ status }) => !(status instanceof BasaltError)),

@@ -5,8 +5,10 @@ import { NO_LEADER_NOW } from "../../cluster/control/index";
 import type { MemberMessage, StatusResponse } from "../../cluster/control/index";
 import type { AdminClient, RequestOf, ResponseOf } from "./admin-client";
 
-/** A node that answers at all does so at once. */
-const STATUS_TIMEOUT_MS = 2000;
+/** For a question that costs a node nothing, and without whose answer a command fails. A busy node may take a few seconds. */
+export const ANSWER_TIMEOUT_MS = 10_000;
+/** For a survey, which goes on without a silent node. */
+const SURVEY_TIMEOUT_MS = 2000;
 /** Adding a voter takes up to two commits in each group, and some seconds for catching up. */
 const CHANGE_TIMEOUT_MS = 60_000;
 /** A node reads all its rows. */
@@ -40,18 +42,18 @@ export class RaftGroupClient {
     readonly id: number,
   ) {}
 
-  statusAt(address: string): Promise<StatusResponse> {
-    return this.client.call(address, "status", { groupId: this.id }, STATUS_TIMEOUT_MS);
+  statusAt(address: string, timeoutMs = ANSWER_TIMEOUT_MS): Promise<StatusResponse> {
+    return this.client.call(address, "status", { groupId: this.id }, timeoutMs);
   }
 
   async configuration(address = this.address): Promise<readonly MemberMessage[]> {
     const { client, id: groupId } = this;
-    return (await client.call(address, "configuration", { groupId }, STATUS_TIMEOUT_MS)).servers;
+    return (await client.call(address, "configuration", { groupId }, ANSWER_TIMEOUT_MS)).servers;
   }
 
   /** Asks every member. */
-  async members(): Promise<readonly MemberStatus[]> {
-    const answers = await this.askAll((address) => this.statusAt(address));
+  async members(timeoutMs = SURVEY_TIMEOUT_MS): Promise<readonly MemberStatus[]> {
+    const answers = await this.askAll((address) => this.statusAt(address, timeoutMs));
     return answers.map(([member, status]) => ({ member, status }));
   }
 
@@ -94,7 +96,7 @@ export class RaftGroupClient {
   /** Asks a node to remember its rows at an index. Returns false if its log is already beyond it. */
   async mark(address: string, index: number): Promise<boolean> {
     try {
-      await this.client.call(address, "markReplica", { groupId: this.id, index }, STATUS_TIMEOUT_MS);
+      await this.client.call(address, "markReplica", { groupId: this.id, index }, ANSWER_TIMEOUT_MS);
       return true;
     } catch (error) {
       if (error instanceof BasaltError && error.code === "OUT_OF_RANGE") return false;

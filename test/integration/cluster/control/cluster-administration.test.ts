@@ -1,6 +1,9 @@
 // Administers a cluster of real processes with `basalt raft`, as a person would.
 import { spawn } from "node:child_process";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AdminClient, RaftGroupClient, checkReplicas } from "../../../../src/tools/admin-client/index";
+import { withCluster } from "../../../support/cluster/process-cluster";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../../support/processes/basalt-process";
 import { freePorts } from "../../../support/processes/free-ports";
 import { RedisClient } from "../../../support/processes/redis-client";
@@ -77,4 +80,25 @@ test("a cluster with TLS gets a fourth node, compares its replicas, and loses it
     await Promise.all(nodes.map((node) => node.kill()));
     directory.remove();
   }
+});
+
+test("a comparison waits for a node that is busy for three seconds, be it the entrance or another member", async () => {
+  await withCluster({ shards: 1 }, async (cluster) => {
+    const leader = await cluster.leader();
+    const follower = (leader % 3) + 1;
+    const admin = new AdminClient({ secret: "", tls: undefined });
+    try {
+      for (const entrance of [follower, leader]) {
+        cluster.pause(follower);
+        const group = new RaftGroupClient(admin, cluster.addressOf(entrance), 1);
+        const [comparison] = await Promise.all([
+          checkReplicas(group, [], () => undefined),
+          sleep(3000).then(() => cluster.resume(follower)),
+        ]);
+        expect(comparison).toMatchObject({ areSame: true });
+      }
+    } finally {
+      admin.close();
+    }
+  });
 });
