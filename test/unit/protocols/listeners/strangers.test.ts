@@ -26,7 +26,7 @@ describe("while another connection waits", () => {
     [4, 3],
   ])("one that sends something in its first %i graces has %i of them", async (sending, graces) => {
     const [served, waiting] = [{ bytesRead: 0 }, { bytesRead: 0 }];
-    const end = jest.fn();
+    const end = jest.fn<void, [Socket]>();
     const strangers = new Strangers({ ...STRANGER_LIMITS, strangers: 1 }, end);
     for (const socket of [served, waiting])
       strangers.enter(socket as Socket, "host", () => Promise.resolve());
