@@ -10,7 +10,7 @@ import { checkReplicas, reasonOf } from "../../tools/admin-client/index";
 import type { Comparison, RaftGroupClient } from "../../tools/admin-client/index";
 import { leaderIn, statusText } from "./raft-status";
 
-/** After this, `status` shows a node as silent. */
+/** With several shards, `status` waits this long before it shows a node as silent. */
 const LIST_TIMEOUT_MS = 5000;
 
 export const RAFT = clusterCommand({

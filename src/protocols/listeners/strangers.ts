@@ -12,6 +12,7 @@ export interface StrangerLimits {
   /** Served at a time. */
   readonly strangers: number;
   readonly queuedStrangers: number;
+  /** A grace is the time for which a served connection keeps its place while others wait. */
   readonly graceMs: number;
   /** In the queue, and again for the login with its handshake of TLS. */
   readonly strangerMs: number;
@@ -25,8 +26,8 @@ export const STRANGER_LIMITS: StrangerLimits = {
 };
 
 /**
- * A login with TLS takes up to three round trips, and a busy node needs seconds for each when hundreds come at once. With only one grace,
- * it would end them all before the first had finished, and the next ones likewise. So whoever sends something in a grace gets another.
+ * A connection that sends bytes during a grace gets another grace. A login with TLS takes up to three round trips, and a busy node needs
+ * seconds for each when hundreds come at once. With one grace, the node would end all these connections before any had logged in.
  */
 const MAX_GRACES = 3;
 

@@ -5,9 +5,9 @@ import { NO_LEADER_NOW } from "../../cluster/control/index";
 import type { MemberMessage, StatusResponse } from "../../cluster/control/index";
 import type { AdminClient, RequestOf, ResponseOf } from "./admin-client";
 
-/** For a question that costs a node nothing, and without whose answer a command fails. A busy node may take a few seconds. */
+/** For quick calls that a command cannot do without. A busy node may take a few seconds to answer them. */
 export const ANSWER_TIMEOUT_MS = 10_000;
-/** For a survey, which goes on without a silent node. */
+/** For asking all members, where the command goes on without a silent one. */
 const SURVEY_TIMEOUT_MS = 2000;
 /** Adding a voter takes up to two commits in each group, and some seconds for catching up. */
 const CHANGE_TIMEOUT_MS = 60_000;
