@@ -113,10 +113,11 @@ async function checkAll(cluster: ClusterClient): Promise<boolean> {
   const placement = await cluster.placement();
   const groups = groupsOf(cluster, placement);
   const results: (Comparison & { readonly group: number })[] = [];
+  const silent = new Map<string, BasaltError>();
   for (const group of groups) {
     if (groups.length > 1) cluster.say(`Shard ${group.id}\n`);
     const wanted = placement.shards.find(({ shard }) => shard === group.id)?.voters ?? [];
-    results.push({ group: group.id, ...(await checkReplicas(group, wanted, cluster.say)) });
+    results.push({ group: group.id, ...(await checkReplicas(group, wanted, cluster.say, silent)) });
   }
   const areSame = results.every((result) => result.areSame);
   cluster.show({ areSame, groups: results }, "");

@@ -117,7 +117,7 @@ function failureOf({ code, details }: ServiceError, address: string): BasaltErro
       `${address} does not know this call. If an older release runs there, upgrade it, or use that release's \`basalt\` command.`,
     );
   if (code === Status.DEADLINE_EXCEEDED) {
-    const sentence = `${address} has not answered in time. A change that was requested may still take effect.`;
+    const sentence = `${address} has not answered in time. If a change was requested, it may still take effect.`;
     return new BasaltError(name, sentence);
   }
   return new BasaltError(name, details === "" ? `${address} answered ${name}.` : details);

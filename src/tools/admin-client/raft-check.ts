@@ -1,6 +1,6 @@
 // `raft check`: compares the replicas of a group while it is in use.
 import { BasaltError } from "../../base/primitives/index";
-import { ANSWER_TIMEOUT_MS, reasonOf } from "./raft-group";
+import { reasonOf } from "./raft-group";
 import type { MemberStatus, RaftGroupClient } from "./raft-group";
 
 /**
@@ -24,13 +24,21 @@ export interface Comparison {
   readonly replicas: readonly Replica[];
 }
 
-/** Prints the comparison. `wanted` are the nodes that should have a replica by the catalog. */
+/**
+ * Prints the comparison. `wanted` are the nodes that should have a replica by the catalog. The groups of one command share
+ * `silent`, by address, so that it waits only once for a node that does not answer.
+ */
 export async function checkReplicas(
   group: RaftGroupClient,
   wanted: readonly number[],
   print: (text: string) => void,
+  silent: Map<string, BasaltError>,
 ): Promise<Comparison> {
-  const members = await group.members(ANSWER_TIMEOUT_MS);
+  const answers = await group.askAll(async (address) => silent.get(address) ?? group.statusAt(address));
+  const members = answers.map(([member, status]) => ({ member, status }));
+  for (const { member, status } of members)
+    if (status instanceof BasaltError && status.code === "DEADLINE_EXCEEDED")
+      silent.set(member.address, status);
   const index = await mark(
     group,
     members.filter(({ status }) => !(status instanceof BasaltError)),

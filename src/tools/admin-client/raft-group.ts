@@ -52,8 +52,8 @@ export class RaftGroupClient {
   }
 
   /** Asks every member. */
-  async members(timeoutMs = SURVEY_TIMEOUT_MS): Promise<readonly MemberStatus[]> {
-    const answers = await this.askAll((address) => this.statusAt(address, timeoutMs));
+  async members(): Promise<readonly MemberStatus[]> {
+    const answers = await this.askAll((address) => this.statusAt(address, SURVEY_TIMEOUT_MS));
     return answers.map(([member, status]) => ({ member, status }));
   }
 

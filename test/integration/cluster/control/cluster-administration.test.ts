@@ -92,7 +92,7 @@ test("a comparison waits for a node that is busy for three seconds, be it the en
         cluster.pause(follower);
         const group = new RaftGroupClient(admin, cluster.addressOf(entrance), 1);
         const [comparison] = await Promise.all([
-          checkReplicas(group, [], () => undefined),
+          checkReplicas(group, [], () => undefined, new Map()),
           sleep(3000).then(() => cluster.resume(follower)),
         ]);
         expect(comparison).toMatchObject({ areSame: true });
