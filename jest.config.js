@@ -44,7 +44,8 @@ module.exports = {
   runtime: "<rootDir>/build/scripts/test-runtime/runtime.js",
   setupFilesAfterEnv: ["<rootDir>/build/scripts/test-runtime/quick-expect.js"],
   ...(slow && { testSequencer: "<rootDir>/build/scripts/test-runtime/listed-order.js" }),
-  testTimeout: long ? 3_600_000 : 120_000,
+  // This only ends a test that hangs. Beside the other workers, a test may take three times as long as alone.
+  testTimeout: long ? 3_600_000 : 600_000,
   // One worker for each of two cores. The slow files get a third, because they often wait for disks and processes.
   maxWorkers: long ? 1 : slow ? 3 : 2,
   transform: {},

@@ -239,4 +239,4 @@ test(`users have the same rights as in redis-server (seed ${SEED})`, async () =>
   for (const part of ["permissions to run", "access a key", "access a channel", "OK"]) {
     expect(all).toContain(part);
   }
-}, 120_000);
+});

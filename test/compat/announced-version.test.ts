@@ -19,7 +19,7 @@ const commands = Number(process.env["BASALT_COMPAT_COMMANDS"] ?? 10_000);
   beforeAll(async () => {
     redis = (await ReferenceServer.start([], checker("redis-7.4")))!;
     expect(redis.version).toMatch(/^7\.4\./);
-  }, 600_000);
+  });
 
   afterAll(() => redis.stop());
 
@@ -32,7 +32,7 @@ const commands = Number(process.env["BASALT_COMPAT_COMMANDS"] ?? 10_000);
       mustCover: [],
       mustTry: [],
     }).run();
-  }, 400_000);
+  });
 
   test("shows the same lag of a consumer group while entries are deleted", async () => {
     const random = new SeededRandom(seed);

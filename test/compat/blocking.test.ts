@@ -205,4 +205,4 @@ test("clients that wait for lists, sorted sets and streams get the same replies 
     await basalt.close();
     await reference.stop();
   }
-}, 300_000);
+});

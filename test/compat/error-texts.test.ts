@@ -152,7 +152,7 @@ test("Basalt answers every wrong request with exactly the expected error, and ch
   for (const each of cases) answers[shown(each)] = await provoke(server, each);
   server.admin.close();
   expect(answers).toEqual(Object.fromEntries(cases.map((each) => [shown(each), each.text])));
-}, 120_000);
+});
 
 test("redis-server gives the same errors, except for the differences that differences.json explains", async () => {
   if (reference === undefined) return;
@@ -176,7 +176,7 @@ test("redis-server gives the same errors, except for the differences that differ
   }
   server.admin.close();
   expect(answers).toEqual(wanted);
-}, 120_000);
+});
 
 test("every error text of the sources is asserted", () => {
   const sources = errorTextsOf([

@@ -59,4 +59,4 @@ test("find, match, gmatch and gsub agree with redis-server", async () => {
     await reference.close();
     await redis.stop();
   }
-}, 120_000);
+});

@@ -250,4 +250,4 @@ test("random commands and transactions cause the same keyspace events as in redi
   } finally {
     await reference.stop();
   }
-}, 120_000);
+});

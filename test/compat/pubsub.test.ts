@@ -176,7 +176,7 @@ test("several clients receive the same replies and messages as from redis-server
     await reference.stop();
     await basalt.close();
   }
-}, 120_000);
+});
 
 /** Conversations of one client. Its commands change its own state, or are wrong. */
 const CONVERSATIONS: readonly (readonly string[])[] = [
@@ -279,4 +279,4 @@ test("a client that changes its state or sends wrong commands gets the same repl
     await reference.stop();
     await basalt.close();
   }
-}, 60_000);
+});

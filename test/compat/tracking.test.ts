@@ -154,4 +154,4 @@ test(`clients with caches hear of the same changes as with redis-server (seed ${
     await basalt.close();
   }
   expect(seen.size).toBeGreaterThan(5);
-}, 120_000);
+});

@@ -4,4 +4,4 @@ import { hammerFor } from "../support/processes/hammer-process";
 
 test("a hammered server answers every command and loses nothing", async () => {
   await hammerFor(Number(process.env["BASALT_HAMMER_SECONDS"] ?? 60), 1, ["--lenient"]);
-}, 600_000);
+});

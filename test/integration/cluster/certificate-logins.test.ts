@@ -9,8 +9,6 @@ import { makeAuthority } from "../../support/processes/authority";
 import { BasaltProcess, temporaryDirectory } from "../../support/processes/basalt-process";
 import { runBasalt } from "../../support/processes/command-line";
 
-jest.setTimeout(120_000);
-
 const directory = temporaryDirectory("certificate-logins");
 const file = (name: string): string => join(directory.path, name);
 const clients: Redis[] = [];

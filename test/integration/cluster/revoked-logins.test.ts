@@ -4,8 +4,6 @@ import { withCluster } from "../../support/cluster/process-cluster";
 import type { ProcessCluster } from "../../support/cluster/process-cluster";
 import { freePort } from "../../support/processes/free-ports";
 
-jest.setTimeout(120_000);
-
 const basic = (password: string) => `Basic ${Buffer.from(`default:${password}`).toString("base64")}`;
 
 async function changeWhileDown(cluster: ProcessCluster, change: readonly string[], password?: string) {

@@ -11,7 +11,6 @@ test.each([BOUNDS, WITH_STOPS, { ...BOUNDS, standbys: 3, hasCopies: false }])(
     expect(failure).toBeUndefined();
     expect(states).toBeGreaterThan(1000);
   },
-  120_000,
 );
 
 test.each(Object.keys(SWITCH_RULES))("without the rule %s, one does", (rule) => {

@@ -42,20 +42,16 @@ test("marks and canaries have names of their own", () => {
   expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([]);
 });
 
-test(
-  "a seed replays exactly, whatever its worker has run before",
-  () =>
-    inWorkers(1, async (run) => {
-      const figuresOf = async (world: string): Promise<unknown> => ({
-        ...(await run({ world, seed: 1 })),
-        cpuMs: 0,
-      });
-      const first = [];
-      for (const { name } of WORLDS) first.push(await figuresOf(name));
-      for (const { name } of WORLDS.toReversed()) expect(await figuresOf(name)).toEqual(first.pop());
-    }),
-  600_000,
-);
+test("a seed replays exactly, whatever its worker has run before", () =>
+  inWorkers(1, async (run) => {
+    const figuresOf = async (world: string): Promise<unknown> => ({
+      ...(await run({ world, seed: 1 })),
+      cpuMs: 0,
+    });
+    const first = [];
+    for (const { name } of WORLDS) first.push(await figuresOf(name));
+    for (const { name } of WORLDS.toReversed()) expect(await figuresOf(name)).toEqual(first.pop());
+  }));
 
 test("a failure shrinks, and its command repeats it", async () => {
   const lines: string[] = [];

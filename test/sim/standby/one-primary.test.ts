@@ -5,8 +5,6 @@ import { MemoryObjects } from "../storage/memory-objects";
 import { LoneRegions, isPromoted, statusOf, takesWrites, valueOf } from "./lone-regions";
 import type { StandbyMachine } from "./standby-machine";
 
-const TIMEOUT_MS = 120_000;
-
 async function stopFor(regions: LoneRegions, standby: StandbyMachine, willHandOver = true) {
   const { cluster } = statusOf(standby);
   return valueOf(
@@ -26,7 +24,7 @@ const cancel = (regions: LoneRegions, isForced = false) =>
   regions.administer(({ plannedSwitch }) => plannedSwitch.cancel({ isForced }));
 
 function scripted(name: string, script: (regions: LoneRegions) => Promise<void>, shards = 2): void {
-  test(name, () => LoneRegions.run(shards, script), TIMEOUT_MS);
+  test(name, () => LoneRegions.run(shards, script));
 }
 
 describe("a planned switch", () => {
@@ -99,25 +97,21 @@ describe("a planned switch", () => {
     expect(await cancel(regions)).toHaveProperty("refusal");
   });
 
-  test(
-    "does not bind a restore",
-    async () => {
-      let objects!: Map<string, Buffer>;
-      await LoneRegions.run(2, async (regions) => {
-        valueOf(await handOver(regions, await prepared(regions, await regions.addStandby())));
-        await regions.pause(5000);
-        ({ objects } = regions);
-      });
-      const files = new ArchiveFiles(new MemoryObjects(objects), "/archive");
-      const { window } = await existingWindow(files);
-      const { span, ms } = latestOf(window)!;
-      expect(window.successor).toBeDefined();
-      expect(
-        await inRestored({ files, window, span, moment: { ms, counter: 0xffff } }, 600_000, takesWrites),
-      ).toBe(true);
-    },
-    TIMEOUT_MS,
-  );
+  test("does not bind a restore", async () => {
+    let objects!: Map<string, Buffer>;
+    await LoneRegions.run(2, async (regions) => {
+      valueOf(await handOver(regions, await prepared(regions, await regions.addStandby())));
+      await regions.pause(5000);
+      ({ objects } = regions);
+    });
+    const files = new ArchiveFiles(new MemoryObjects(objects), "/archive");
+    const { window } = await existingWindow(files);
+    const { span, ms } = latestOf(window)!;
+    expect(window.successor).toBeDefined();
+    expect(
+      await inRestored({ files, window, span, moment: { ms, counter: 0xffff } }, 600_000, takesWrites),
+    ).toBe(true);
+  });
 
   scripted("by a caller of level 6 promotes one standby, and only force cancels it", async (regions) => {
     const [one, other] = [await regions.addStandby(), await regions.addStandby()];

@@ -4,4 +4,4 @@ import { CLIENT_SOURCE, clientSource } from "../../integration/docs/client-sourc
 
 test("the client has the manager's current calls and types. If not, run `npm run docs`", () => {
   expect(readFileSync(CLIENT_SOURCE, "utf8")).toBe(clientSource());
-}, 60_000);
+});

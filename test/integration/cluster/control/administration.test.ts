@@ -63,7 +63,7 @@ test("parameters saved by CONFIG REWRITE survive a restart, and the server refus
     expect(refused.output).toMatch(new RegExp(`Basalt cannot start: ${sentence}`));
   }
   directory.remove();
-}, 60_000);
+});
 
 test("INFO shows the load, SLOWLOG names the client of a slow command, and the data are the same after a kill", async () => {
   const directory = temporaryDirectory("figures");
@@ -110,4 +110,4 @@ test("INFO shows the load, SLOWLOG names the client of a slow command, and the d
   await reader.close();
   expect((await again.stop()).code).toBe(0);
   directory.remove();
-}, 60_000);
+});

@@ -9,8 +9,6 @@ import { BasaltProcess } from "../../../support/processes/basalt-process";
 /** A start counts once the node has noticed a leader. It looks twice a second. */
 const NOTICED_MS = 1200;
 
-jest.setTimeout(120_000);
-
 async function expectRefused(directory: string, node: number, reason: string): Promise<void> {
   const flags = ["--node-id", String(node), "--grpc-port", String(await freePort())];
   const { code, output } = await BasaltProcess.startRefused({ directory, flags });

@@ -14,8 +14,6 @@ const COMPLETE = "the repair is complete";
 const DAMAGE_AT = 0.3;
 const NO_CHECK = ["--scrub-rate", "0"];
 
-jest.setTimeout(360_000);
-
 async function fill(cluster: ProcessCluster): Promise<void> {
   const client = await cluster.connect(1);
   await Promise.all(KEYS.map((key, at) => client.send("SET", key, VALUES[at]!)));

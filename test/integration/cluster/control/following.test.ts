@@ -80,4 +80,4 @@ test("leaders follow pipelines, transactions and a pin, and no client gets an er
     });
     expect(await cluster.administer("balancer", "unpin")).toBe("The leaders are not pinned.\n");
   });
-}, 150_000);
+});

@@ -11,8 +11,6 @@ import { ran, runBasalt } from "../../../support/processes/command-line";
 
 const WAIT_MS = 60_000;
 
-jest.setTimeout(300_000);
-
 /** Runs `basalt`, and types a line. */
 function typing(line: string, ...words: readonly string[]): Promise<string> {
   return new Promise((resolve) => {

@@ -8,8 +8,6 @@ import { freePort } from "../../../support/processes/free-ports";
 
 const LIMIT_MS = 90_000;
 
-jest.setTimeout(240_000);
-
 test("a server with two cores comes back empty while the others are down, and replaces itself when they return", () => {
   const flagsOf = (node: number) => (node === 3 ? ["--cores", "2"] : []);
   return withCluster({ flags: ["--rejoin", "yes"], flagsOf }, async (cluster) => {

@@ -87,4 +87,4 @@ test("data of every kind survive jobs of every kind, and a job survives its node
     await node.stop();
     directory.remove();
   }
-}, 60_000);
+});

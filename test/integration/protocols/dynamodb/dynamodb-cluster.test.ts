@@ -35,7 +35,7 @@ beforeAll(async () => {
     clients[0]!.listTables({}).catch(() => undefined),
   );
   await clients[0]!.createTable(tableRequest(TableName, "pk:S", { global: ["g:S"] }) as CreateTableInput);
-}, 30_000);
+});
 
 afterAll(async () => {
   for (const client of clients) client.destroy();
@@ -68,7 +68,7 @@ test("only headers make a slot used: a new shard gets the tables, and takes no s
   const { Responses } = await clients[2]!.batchGetItem({ RequestItems: { [TableName]: { Keys } } });
   expect(Responses![TableName]).toHaveLength(100);
   await expect(basalt("shards", "remove", "3")).rejects.toThrow(/slots/);
-}, 30_000);
+});
 
 test("while a node dies, the clients of the others see no error, and every ADD counts once", async () => {
   const counters = Array.from({ length: 12 }, (_, at) => ({
@@ -103,4 +103,4 @@ test("while a node dies, the clients of the others see no error, and every ADD c
   expect(Responses.map(({ Item }) => Number(Item!["n"]!.N))).toEqual(
     counters.map(({ expected }) => expected),
   );
-}, 30_000);
+});

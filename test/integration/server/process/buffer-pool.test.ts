@@ -32,4 +32,4 @@ test("a short command that waits keeps little memory alive, although other reque
     await basalt.kill();
     directory.remove();
   }
-}, 90_000);
+});

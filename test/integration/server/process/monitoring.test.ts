@@ -131,7 +131,7 @@ test("both nodes become ready, and every panel uses only metrics and labels that
   await client.close();
   for (const node of nodes) expect((await node.stop()).code).toBe(0);
   directory.remove();
-}, 60_000);
+});
 
 /** The values of a metric on a node, by shard. */
 async function byShard(node: BasaltProcess, metric: string): Promise<number[]> {
@@ -191,7 +191,7 @@ test("the alert rules use existing metrics, which show the leader and the progre
   });
   await one.kill();
   directory.remove();
-}, 80_000);
+});
 
 test("a PromQL expression is split into its metrics and labels", () => {
   expect(

@@ -79,7 +79,7 @@ test("a checkpoint made under load can be started as a data directory, and holds
     expect((await again.stop()).code).toBe(0);
   }
   directory.remove();
-}, 120_000);
+});
 
 test("a failed checkpoint is reported, and the next one succeeds", async () => {
   const directory = temporaryDirectory("checkpoint");
@@ -103,7 +103,7 @@ test("a failed checkpoint is reported, and the next one succeeds", async () => {
   void client.send("SHUTDOWN", "SAVE").catch(() => undefined);
   expect((await server.exited).code).toBe(0);
   directory.remove();
-}, 60_000);
+});
 
 test("a node warns of a checkpoint that was copied into its directory, and names the path to start on", async () => {
   const directory = temporaryDirectory("checkpoint");

@@ -35,4 +35,4 @@ test("hashes that earlier versions wrote can be read and changed", async () => {
   await client.close();
   await server.stop();
   directory.remove();
-}, 30_000);
+});

@@ -76,4 +76,4 @@ test("each start writes both manifests of RocksDB anew", async () => {
   const [first, second] = [await manifestsAfterStart(), await manifestsAfterStart()];
   expect(second).toHaveLength(2);
   expect(second.filter((name) => first.includes(name))).toEqual([]);
-}, 30_000);
+});

@@ -52,7 +52,6 @@ test.each(["ioError", "noSpace", "readOnly"] as const)(
       directory.remove();
     }
   },
-  60_000,
 );
 
 /** The sentences in the output. All other lines are log records. */
@@ -91,7 +90,6 @@ test.each(["/data/", "/log/"])(
       directory.remove();
     }
   },
-  60_000,
 );
 
 test.each(["ioError", "readError"])(
@@ -115,5 +113,4 @@ test.each(["ioError", "readError"])(
       directory.remove();
     }
   },
-  60_000,
 );

@@ -56,7 +56,7 @@ test("a disk that fills up does not end the server, and deletions make room for 
     await server.kill();
     directory.remove();
   }
-}, 60_000);
+});
 
 test("on a full disk, time series take no samples, but can be read and trimmed, with their rules", async () => {
   const directory = temporaryDirectory("full-series");
@@ -87,4 +87,4 @@ test("on a full disk, time series take no samples, but can be read and trimmed, 
     await server.kill();
     directory.remove();
   }
-}, 60_000);
+});

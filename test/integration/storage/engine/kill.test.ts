@@ -5,4 +5,4 @@ import { killRounds } from "../../../support/processes/kill-rounds";
 
 test("kill -9 under load loses no acknowledged write", async () => {
   await killRounds(Number(process.env["BASALT_KILL_ROUNDS"] ?? 4));
-}, 600_000);
+});

@@ -6,7 +6,7 @@ test("a power loss at a random moment loses no acknowledged write", async () => 
   const { broken, acknowledged } = await powerRounds(4, "always");
   expect(broken).toEqual([]);
   expect(acknowledged).toBeGreaterThan(100);
-}, 180_000);
+});
 
 test("without syncs, the same test does find lost writes", async () => {
   // A round may lose nothing by luck, because the file system keeps a random part of the unsynced data.
@@ -15,4 +15,4 @@ test("without syncs, the same test does find lost writes", async () => {
     loss = (await powerRounds(1, "never")).broken.find((what) => what.endsWith("lost"));
   process.stdout.write(`--fsync never lost, for example: ${loss}\n`);
   expect(loss).toBeDefined();
-}, 120_000);
+});

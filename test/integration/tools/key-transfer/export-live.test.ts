@@ -96,7 +96,7 @@ withRedis("a single copy", () => {
     expect(await warnings()).toBeNull();
     await send(port, ...fill("one", "IDMPAUTO", "p"), ...fill("two", "IDMPAUTO", "p"));
     expect(await warnings()).toEqual([expect.stringMatching(/"(one|two)" in database 0/)]);
-  }, 60_000);
+  });
 
   test("has the same digest as a Redis that has run the commands, also where values are stored page by page", async () => {
     const large = [

@@ -85,7 +85,7 @@ test("an import does not report success if Redis cannot tell what it has", async
   expect(await run.end()).toEqual([1, false]);
   expect(run.printed).toContain("The last changes may be missing");
   expect(Number(await valueOf("TTL", "expiring"))).toBeLessThanOrEqual(5000);
-}, 20_000);
+});
 
 test("changes in a database that Basalt lacks are named, and reach no other database", async () => {
   const { redis, url } = await source("--databases", "32");
@@ -138,7 +138,7 @@ test("a transaction of 200,000 writes and a command of 200,000 arguments are app
     "200000",
     200_000,
   ]);
-}, 60_000);
+});
 
 test("a change that is too large is named, the others are applied, and a later run remembers it", async () => {
   const { redis, proxy, url } = await source();
@@ -161,7 +161,7 @@ test("a change that is too large is named, the others are applied, and a later r
   await second.says("Redis goes on");
   expect(await second.end()).toEqual([1, false]);
   expect(await valueOf("GET", "counter")).toBe("2");
-}, 30_000);
+});
 
 test("a lost reply may hide an error, so neither this run nor a later one reports success", async () => {
   const { redis, url } = await source();
@@ -194,7 +194,7 @@ test("a lost reply may hide an error, so neither this run nor a later one report
     await later.says("Redis goes on");
     expect(await later.end()).toEqual([code, code === 0]);
   }
-}, 30_000);
+});
 
 test("all masters of a Redis Cluster are copied, but not while slots move", async () => {
   // By default, the bus takes a port that nobody has reserved.
@@ -219,7 +219,7 @@ test("all masters of a Redis Cluster are copied, but not while slots move", asyn
     expect([await run.code, run.printed]).toEqual([1, expect.stringContaining("Slots are moving")]);
   }
   expect(await valueOf("GET", "a")).toBe("own");
-}, 20_000);
+});
 
 /** A dump file with the key "own", whose value is "theirs". Basalt then has the value "ours". */
 async function dumpFile(): Promise<Buffer> {

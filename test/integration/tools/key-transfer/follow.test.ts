@@ -164,4 +164,4 @@ test("a live Redis is followed exactly, although connections are cut and Basalt 
     await basalt.stop();
     directory.remove();
   }
-}, 60_000);
+});

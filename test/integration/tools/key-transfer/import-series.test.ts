@@ -27,7 +27,7 @@ beforeAll(async () => {
     BasaltProcess.start({ directory: join(directory.path, "source"), flags: ["--fsync", "never"] }),
     BasaltProcess.start({ directory: join(directory.path, "target"), flags: ["--shards", "3"] }),
   ]);
-}, LIMIT_MS);
+});
 beforeEach(async () => {
   await Promise.all([backend, basalt].map(({ redisPort }) => send(redisPort, "FLUSHALL")));
   source = new SeriesSource(backend.redisPort);
@@ -103,7 +103,6 @@ test.each([[[]], [["--copy-by", "scan"]]])(
       await send(redisPort, "TS.MADD hall 89995 1 hall 200000 1");
     await expectEqualData();
   },
-  LIMIT_MS,
 );
 
 test("a comparison finds another sample, label or rule, but not the remains of a rule that has ended", async () => {
@@ -227,96 +226,84 @@ test("--follow reads only the new samples, and finds series that no command has 
   expect(source.samplesRead).toBeLessThan(100);
 });
 
-test(
-  "--follow that was killed reads the series that it had not reached",
-  async () => {
-    await source.write("TS.ADD a 1 1");
-    const words = ["import", url, "--follow", "--server", `127.0.0.1:${basalt.redisPort}`];
-    const child = spawn(process.execPath, [require.resolve("../../../../src/cli/main"), ...words], {
-      stdio: "ignore",
-    });
-    source.intercept = ([name]) => (name === "TS.INFO" && child.kill("SIGKILL") ? null : undefined);
-    await once(child, "exit");
-    source.intercept = () => undefined;
-    const follow = await following();
-    expect([await follow.end(), follow.printed.includes("Copying all data")]).toEqual([[0, true], false]);
-    await expectEqualData();
-  },
-  LIMIT_MS,
-);
+test("--follow that was killed reads the series that it had not reached", async () => {
+  await source.write("TS.ADD a 1 1");
+  const words = ["import", url, "--follow", "--server", `127.0.0.1:${basalt.redisPort}`];
+  const child = spawn(process.execPath, [require.resolve("../../../../src/cli/main"), ...words], {
+    stdio: "ignore",
+  });
+  source.intercept = ([name]) => (name === "TS.INFO" && child.kill("SIGKILL") ? null : undefined);
+  await once(child, "exit");
+  source.intercept = () => undefined;
+  const follow = await following();
+  expect([await follow.end(), follow.printed.includes("Copying all data")]).toEqual([[0, true], false]);
+  await expectEqualData();
+});
 
-test(
-  "--follow ends with equal data after random changes and cut connections",
-  async () => {
-    const seed = Number(process.env["BASALT_TEST_SEED"] ?? Date.now() % 1e9);
-    const random = new SeededRandom(seed);
-    const key = (): string => `k${random.below(8)}`;
-    let nowMs = 1000;
-    const time = (): number => {
-      nowMs += random.below(30);
-      return random.chance(0.8) ? nowMs : nowMs - random.below(200);
-    };
-    const often = (): string[] => [
-      `TS.ADD ${key()} ${time()} ${random.below(9)}`,
-      `TS.MADD ${key()} ${time()} 1 ${key()} ${time()} 2`,
-      `TS.INCRBY ${key()} 1 TIMESTAMP ${nowMs}`,
-      `TS.CREATERULE ${key()} ${key()} AGGREGATION ${random.pick(["sum", "twa", "last"])} 50`,
-    ];
-    const seldom = (): string[] => [
-      `TS.ALTER ${key()} DUPLICATE_POLICY ${random.pick(["SUM", "LAST"])} IGNORE 5 1 LABELS at ${nowMs}`,
-      `TS.DEL ${key()} ${nowMs - 60} ${nowMs}`,
-      `TS.DELETERULE ${key()} ${key()}`,
-      `DEL ${key()}`,
-      `RPUSH ${key()} ${nowMs}`,
-      `RENAME ${key()} ${key()}`,
-      `COPY ${key()} ${key()} DB ${random.below(2)} REPLACE`,
-      `MOVE ${key()} ${random.below(2)}`,
-      `PEXPIREAT ${key()} ${4e12 + nowMs}`,
-      `SELECT ${random.below(2)}`,
-      "SWAPDB 0 1",
-    ];
-    const change = (): Promise<unknown> =>
-      source.write(...Array.from({ length: 8 }, () => random.pick(random.chance(0.8) ? often() : seldom())));
-    for (let round = 0; round < 10; round++) await change();
-    const follow = await following();
-    for (let round = 0; round < 150; round++) {
-      await change();
-      if (random.chance(0.02)) source.cut();
-      await sleep(random.below(10));
-    }
-    const replay = `BASALT_TEST_SEED=${seed}`;
-    expect([replay, await follow.end(), follow.printed.match(/Not .*/g)]).toEqual([replay, [0, true], null]);
-    expect([replay, await contentOf(basalt)]).toEqual([replay, await contentOf(backend)]);
-    expect(await printed(url, "--check")).toMatch(/^0 /);
-  },
-  LIMIT_MS,
-);
+test("--follow ends with equal data after random changes and cut connections", async () => {
+  const seed = Number(process.env["BASALT_TEST_SEED"] ?? Date.now() % 1e9);
+  const random = new SeededRandom(seed);
+  const key = (): string => `k${random.below(8)}`;
+  let nowMs = 1000;
+  const time = (): number => {
+    nowMs += random.below(30);
+    return random.chance(0.8) ? nowMs : nowMs - random.below(200);
+  };
+  const often = (): string[] => [
+    `TS.ADD ${key()} ${time()} ${random.below(9)}`,
+    `TS.MADD ${key()} ${time()} 1 ${key()} ${time()} 2`,
+    `TS.INCRBY ${key()} 1 TIMESTAMP ${nowMs}`,
+    `TS.CREATERULE ${key()} ${key()} AGGREGATION ${random.pick(["sum", "twa", "last"])} 50`,
+  ];
+  const seldom = (): string[] => [
+    `TS.ALTER ${key()} DUPLICATE_POLICY ${random.pick(["SUM", "LAST"])} IGNORE 5 1 LABELS at ${nowMs}`,
+    `TS.DEL ${key()} ${nowMs - 60} ${nowMs}`,
+    `TS.DELETERULE ${key()} ${key()}`,
+    `DEL ${key()}`,
+    `RPUSH ${key()} ${nowMs}`,
+    `RENAME ${key()} ${key()}`,
+    `COPY ${key()} ${key()} DB ${random.below(2)} REPLACE`,
+    `MOVE ${key()} ${random.below(2)}`,
+    `PEXPIREAT ${key()} ${4e12 + nowMs}`,
+    `SELECT ${random.below(2)}`,
+    "SWAPDB 0 1",
+  ];
+  const change = (): Promise<unknown> =>
+    source.write(...Array.from({ length: 8 }, () => random.pick(random.chance(0.8) ? often() : seldom())));
+  for (let round = 0; round < 10; round++) await change();
+  const follow = await following();
+  for (let round = 0; round < 150; round++) {
+    await change();
+    if (random.chance(0.02)) source.cut();
+    await sleep(random.below(10));
+  }
+  const replay = `BASALT_TEST_SEED=${seed}`;
+  expect([replay, await follow.end(), follow.printed.match(/Not .*/g)]).toEqual([replay, [0, true], null]);
+  expect([replay, await contentOf(basalt)]).toEqual([replay, await contentOf(backend)]);
+  expect(await printed(url, "--check")).toMatch(/^0 /);
+});
 
-test(
-  "the import of Basalt's own dump keeps all rules, although a collector writes meanwhile",
-  async () => {
-    const meters = Array.from({ length: 300 }, (_, at) => `meter:${at}`);
-    await source.write(
-      ...meters.flatMap((key) => [
-        `TS.ADD ${key} 1 1`,
-        `TS.CREATE ${key}:sum`,
-        `TS.CREATERULE ${key} ${key}:sum AGGREGATION sum 10`,
-      ]),
-    );
-    const file = join(directory.path, "own.rdb");
-    expect(await new ExportRun(backend.redisPort, file).code).toBe(0);
-    const collector = await RedisConnection.open(redisAddress(`127.0.0.1:${basalt.redisPort}`));
-    let code: number | undefined;
-    void run(file).code.then((result) => {
-      code = result;
-    });
-    for (let timeMs = 100; code === undefined; timeMs += 100)
-      await collector.call("TS.MADD", ...meters.flatMap((key) => [key, timeMs, 1]));
-    const infos = await collector.use(() => collector.pipeline(meters.map((key) => ["TS.INFO", key])));
-    expect([code, infos.flatMap((info) => fieldOf(info, "rules")).length]).toEqual([0, meters.length]);
-  },
-  LIMIT_MS,
-);
+test("the import of Basalt's own dump keeps all rules, although a collector writes meanwhile", async () => {
+  const meters = Array.from({ length: 300 }, (_, at) => `meter:${at}`);
+  await source.write(
+    ...meters.flatMap((key) => [
+      `TS.ADD ${key} 1 1`,
+      `TS.CREATE ${key}:sum`,
+      `TS.CREATERULE ${key} ${key}:sum AGGREGATION sum 10`,
+    ]),
+  );
+  const file = join(directory.path, "own.rdb");
+  expect(await new ExportRun(backend.redisPort, file).code).toBe(0);
+  const collector = await RedisConnection.open(redisAddress(`127.0.0.1:${basalt.redisPort}`));
+  let code: number | undefined;
+  void run(file).code.then((result) => {
+    code = result;
+  });
+  for (let timeMs = 100; code === undefined; timeMs += 100)
+    await collector.call("TS.MADD", ...meters.flatMap((key) => [key, timeMs, 1]));
+  const infos = await collector.use(() => collector.pipeline(meters.map((key) => ["TS.INFO", key])));
+  expect([code, infos.flatMap((info) => fieldOf(info, "rules")).length]).toEqual([0, meters.length]);
+});
 
 test("--follow copies a change of the newest sample that is smaller than IGNORE allows", async () => {
   await source.write("TS.ADD calm 10 1 DUPLICATE_POLICY LAST IGNORE 2 0.5");

@@ -137,7 +137,7 @@ test("a dump file of Redis is imported into a running server, and an exported on
     await server.stop();
     directory.remove();
   }
-}, 60_000);
+});
 
 test("an export warns of a value that makes Redis refuse the file", async () => {
   const directory = temporaryDirectory("transfer");

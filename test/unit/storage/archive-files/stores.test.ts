@@ -125,7 +125,7 @@ test("a server that takes one write a second for a name is claimed without a war
   s3.limitsWrites = true;
   expect(await claim(newStore("S3", "limited"), "one")).toEqual([]);
   expect(server.throttled).toBeGreaterThan(0);
-}, 60_000);
+});
 
 test("old versions are deleted long before a server's limit, and those of earlier writers at the limit", async () => {
   const [store, name] = [newStore("S3", "versions"), "/bucket/versions/window"];
@@ -143,7 +143,7 @@ test("old versions are deleted long before a server's limit, and those of earlie
   Object.assign(s3, { maxVersions: 10, keepsVersions: true });
   await expect(write(0)).rejects.toThrow("DeleteObjectVersion");
   expect(await claim(newStore("S3", "locked"), "one")).toEqual([expect.stringContaining("Old versions")]);
-}, 60_000);
+});
 
 test("a file of credentials is read again after its rotation", async () => {
   const path = join(directory.path, "credentials");

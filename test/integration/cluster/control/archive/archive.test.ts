@@ -137,7 +137,7 @@ test("after a FLUSHALL and a deleted table, everything comes back: into the live
   expect(await basalt("archive", "start", ARCHIVE, ...KEY, ...own)).toMatch(
     /^1 .*archive of another cluster/,
   );
-}, 300_000);
+});
 
 test("DynamoDB's point-in-time recovery fills a new table", async () => {
   const dynamoDb = dynamoDbAt(live.ports["dynamodb"]!);
@@ -189,7 +189,7 @@ test("DynamoDB's point-in-time recovery fills a new table", async () => {
   });
   expect((await dynamoDb.scan({ TableName: "latest" })).Count).toBe(42);
   expect((await dynamoDb.scan({ TableName: "between", IndexName: "cities" })).Count).toBe(41);
-}, 200_000);
+});
 
 test("a store that is away stops no client, and the window catches up", async () => {
   renameSync(ARCHIVE, pathOf("away"));
@@ -200,7 +200,7 @@ test("a store that is away stops no client, and the window catches up", async ()
   const writtenMs = Date.now();
   renameSync(pathOf("away"), ARCHIVE);
   expect((await windowReaches(address, writtenMs)).windows).toHaveLength(1);
-}, 90_000);
+});
 
 test("a damaged or missing file is named, and no directory is left", async () => {
   expect(await inCluster("stop")).toMatch(/^0 Continuous backup is off. The files stay/);
@@ -223,7 +223,7 @@ test("a damaged or missing file is named, and no directory is left", async () =>
     /^1 [^]*shard-2\/segments lacks the file with the entries 1 to/,
   );
   expect(existsSync(pathOf("never"))).toBe(false);
-}, 60_000);
+});
 
 test("the archive of the test vectors is restored", async () => {
   const { plain } = JSON.parse(readFileSync(join(vectorsFolder(), "archive.json"), "utf8")) as {
@@ -242,4 +242,4 @@ test("the archive of the test vectors is restored", async () => {
   const client = await RedisClient.connect((await serve("old")).redisPort);
   expect(await client.send("GET", "foo")).toBe("bar");
   await client.close();
-}, 60_000);
+});

@@ -66,4 +66,4 @@ test("one node takes all keys, and a flush that a client has sent to every node 
     await source.stop();
     directory.remove();
   }
-}, 180_000);
+});

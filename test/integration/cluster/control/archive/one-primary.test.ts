@@ -38,56 +38,52 @@ function writers(cluster: ProcessCluster, ...others: BasaltProcess[]): Promise<b
 afterEach(() => Promise.all(standbys.splice(0).map((each) => each.kill())));
 afterAll(() => directory.remove());
 
-test(
-  "Ctrl-C, cancel-switch, two switches at once and a restart leave one primary",
-  () =>
-    withCluster({ shards: 3 }, async (cluster) => {
-      await cluster.administer("archive", "start", pathOf("archive"));
-      symlinkSync(pathOf("archive"), pathOf("mount"));
-      const [one, other] = await Promise.all([follow("mount", "one"), follow("archive", "other")]);
-      const cancel = () => basalt("standby", "cancel-switch", "--address", cluster.addressOf(2));
-      const switchWords = ["promote", "--primary", cluster.addressOf(1)];
-      expect(await administer(other, "promote")).toMatch(/^1 The primary is running/);
+test("Ctrl-C, cancel-switch, two switches at once and a restart leave one primary", () =>
+  withCluster({ shards: 3 }, async (cluster) => {
+    await cluster.administer("archive", "start", pathOf("archive"));
+    symlinkSync(pathOf("archive"), pathOf("mount"));
+    const [one, other] = await Promise.all([follow("mount", "one"), follow("archive", "other")]);
+    const cancel = () => basalt("standby", "cancel-switch", "--address", cluster.addressOf(2));
+    const switchWords = ["promote", "--primary", cluster.addressOf(1)];
+    expect(await administer(other, "promote")).toMatch(/^1 The primary is running/);
 
-      // The standby loses its store before the archive has the end of the writes, so the command hangs.
-      const command = spawn(process.execPath, [
-        ENTRY,
-        "standby",
-        ...switchWords,
-        "--address",
-        adminAddressOf(one),
-      ]);
-      const exited = once(command, "exit");
-      await eventually(60_000, "writes go on", async () =>
-        (await send(cluster.connect(1), "SET", "k", "1")) === "OK" ? undefined : true,
-      );
-      rmSync(pathOf("mount"));
-      await standbyStatus(one, ({ switchState }) => switchState === "joined");
-      command.kill("SIGINT");
-      await exited;
-      expect(await administer(one, "status")).toMatch(/^1 [^]*A switch to this standby has not ended/);
-      expect(await cancel()).toMatch(/^0 The switch is cancelled/);
-      symlinkSync(pathOf("archive"), pathOf("mount"));
-      for (const each of [one, other]) await standbyStatus(each, ({ problem }) => problem === "");
-      expect(await writers(cluster, one, other)).toEqual([true, true, true, false, false]);
+    // The standby loses its store before the archive has the end of the writes, so the command hangs.
+    const command = spawn(process.execPath, [
+      ENTRY,
+      "standby",
+      ...switchWords,
+      "--address",
+      adminAddressOf(one),
+    ]);
+    const exited = once(command, "exit");
+    await eventually(60_000, "writes go on", async () =>
+      (await send(cluster.connect(1), "SET", "k", "1")) === "OK" ? undefined : true,
+    );
+    rmSync(pathOf("mount"));
+    await standbyStatus(one, ({ switchState }) => switchState === "joined");
+    command.kill("SIGINT");
+    await exited;
+    expect(await administer(one, "status")).toMatch(/^1 [^]*A switch to this standby has not ended/);
+    expect(await cancel()).toMatch(/^0 The switch is cancelled/);
+    symlinkSync(pathOf("archive"), pathOf("mount"));
+    for (const each of [one, other]) await standbyStatus(each, ({ problem }) => problem === "");
+    expect(await writers(cluster, one, other)).toEqual([true, true, true, false, false]);
 
-      await send(cluster.connect(3), "SET", "last", "write");
-      const outcomes = await Promise.all([one, other].map((each) => administer(each, ...switchWords)));
-      expect(outcomes.map((each) => each[0]).sort()).toEqual(["0", "1"]);
-      const [chosen, left] = outcomes[0]!.startsWith("0") ? [one, other] : [other, one];
-      expect(await send(RedisClient.connect(chosen.redisPort), "GET", "last")).toBe("write");
-      await standbyStatus(left, ({ cause }) => cause === "left");
+    await send(cluster.connect(3), "SET", "last", "write");
+    const outcomes = await Promise.all([one, other].map((each) => administer(each, ...switchWords)));
+    expect(outcomes.map((each) => each[0]).sort()).toEqual(["0", "1"]);
+    const [chosen, left] = outcomes[0]!.startsWith("0") ? [one, other] : [other, one];
+    expect(await send(RedisClient.connect(chosen.redisPort), "GET", "last")).toBe("write");
+    await standbyStatus(left, ({ cause }) => cause === "left");
 
-      await Promise.all(NODES.map((node) => cluster.kill(node)));
-      expect(await administer(left, "promote")).toMatch(/^1 .*another standby is the primary/);
-      await Promise.all(NODES.map((node) => cluster.start(node)));
-      await cluster.leader();
-      expect(await cancel()).toMatch(/^1 .*has handed over.*--force/);
-      expect(await administer(left, ...switchWords)).toMatch(/^1 [^]*another standby is the primary/);
-      expect(await writers(cluster, chosen, left)).toEqual([false, false, false, true, false]);
-    }),
-  240_000,
-);
+    await Promise.all(NODES.map((node) => cluster.kill(node)));
+    expect(await administer(left, "promote")).toMatch(/^1 .*another standby is the primary/);
+    await Promise.all(NODES.map((node) => cluster.start(node)));
+    await cluster.leader();
+    expect(await cancel()).toMatch(/^1 .*has handed over.*--force/);
+    expect(await administer(left, ...switchWords)).toMatch(/^1 [^]*another standby is the primary/);
+    expect(await writers(cluster, chosen, left)).toEqual([false, false, false, true, false]);
+  }));
 
 test.each(["together", "one by one"])(
   "nodes that stop %s under load archive every acknowledged write",
@@ -121,5 +117,4 @@ test.each(["together", "one by one"])(
       await cluster.leader();
       expect(await writers(cluster, standby)).toEqual([false, false, false, true]);
     }),
-  240_000,
 );

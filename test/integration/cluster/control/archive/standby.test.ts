@@ -78,7 +78,7 @@ test("a standby that cannot work does not start, and leaves other data alone", a
   cpSync(pathOf("primary"), pathOf("old-copy"), { recursive: true });
   primary = await startPrimary();
   expect(await administer(primary, "standby", "promote")).toMatch(/^1 .*is a primary/);
-}, 120_000);
+});
 
 test("it follows all protocols, search, users and a new shard", async () => {
   standby = await follow("standby");
@@ -135,7 +135,7 @@ test("it follows all protocols, search, users and a new shard", async () => {
     kv.close();
     dynamoDb.destroy();
   }
-}, 120_000);
+});
 
 test("every command that can change something is refused, also in a transaction and a script", async () => {
   const client = await RedisClient.connect(standby.redisPort);
@@ -159,7 +159,7 @@ test("every command that can change something is refused, also in a transaction 
   const digest = await send(standby, "SCRIPT LOAD return(redis.call('get',KEYS[1]))");
   expect(await send(standby, `EVALSHA_RO ${String(digest)} 1 a`)).toBe("1");
   expect(await send(standby, "MULTI", "DBSIZE", "MGET a b", "EXEC")).toEqual([5, ["1", "2"]]);
-}, 60_000);
+});
 
 test("reads never fail while the standby applies changes", async () => {
   const [writer, reader] = [
@@ -197,7 +197,7 @@ test("reads never fail while the standby applies changes", async () => {
   }
   await writing;
   await Promise.all([writer.close(), reader.close()]);
-}, 60_000);
+});
 
 test("without its store it keeps its moment, says so everywhere, and goes on afterwards", async () => {
   await send(primary, "SET short lived PX 8000");
@@ -240,7 +240,7 @@ test("without its store it keeps its moment, says so everywhere, and goes on aft
   await send(primary, "SET a 10");
   expect(await caughtUp(standby)).toMatchObject({ problem: "" });
   expect(await send(standby, "GET a")).toBe("10");
-}, 120_000);
+});
 
 test("it stops before a damaged file, and starts again from the base that the primary then writes", async () => {
   await standby.stop();
@@ -261,7 +261,7 @@ test("it stops before a damaged file, and starts again from the base that the pr
   expect(standby.output).toMatch(/lost files of shard \d\. The standby starts again from a base/);
   expect(await send(standby, "GET a")).toBe("marked-value");
   expect(await send(standby, "FT.SEARCH books dune NOCONTENT")).toEqual([1, "book:1"]);
-}, 120_000);
+});
 
 test("a delayed standby is promoted to the moment before a mistake, and stays a primary", async () => {
   let delayed = await follow("delayed", "--delay", "1h");
@@ -300,7 +300,7 @@ test("a delayed standby is promoted to the moment before a mistake, and stays a 
   delayed = await follow("delayed", "--delay", "1h");
   expect(await send(delayed, "APPEND b !")).toBe(20);
   await delayed.kill();
-}, 120_000);
+});
 
 test("when the primary's data is put back, the standby follows the new history", async () => {
   await primary.stop();
@@ -310,7 +310,7 @@ test("when the primary's data is put back, the standby follows the new history",
   await caughtUp(standby);
   expect(standby.output).toContain("has begun a new history. The standby starts again from a base");
   expect(await send(standby, "MGET a b c")).toEqual(["1", "2", "3"]);
-}, 120_000);
+});
 
 test("a planned switch under load loses no write, and the old primary takes none", async () => {
   const client = await RedisClient.connect(primary.redisPort);
@@ -335,4 +335,4 @@ test("a planned switch under load loses no write, and the old primary takes none
   expect(await administer(primary, "standby", "cancel-switch")).toMatch(/^1 .*has handed over/);
   expect(await administer(primary, "standby", "cancel-switch", "--force")).toMatch(/^0 .*two primaries/s);
   expect(await send(primary, "SET a 0")).toBe("OK");
-}, 120_000);
+});

@@ -7,8 +7,6 @@ import { NODE_CASES } from "./node-cases";
 
 const CASES = [...NODE_CASES, ...FEATURE_CASES, ...ARCHIVE_CASES, ...DAMAGE_CASES];
 
-jest.setTimeout(240_000);
-
 test("every kind of problem has a case", () => {
   expect(new Set(CASES.map(({ kind }) => kind))).toEqual(new Set(PROBLEM_KINDS));
 });

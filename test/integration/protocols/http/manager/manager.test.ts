@@ -183,7 +183,7 @@ test("a split into named shards fails no write, and its rollback and a merge los
   await admin.run("/reshard/merge", { source_shard_ids: ["5", "6"], target_shard: { name: "both" } });
   expect(await admin.shards()).toMatchObject([{ id: "1" }, { id: "7", name: "both", slot_count: 10_922 }]);
   expect(await redis.send("MGET", ...KEYS)).toEqual(KEYS);
-}, 20_000);
+});
 
 test("a read-only shard refuses the writes of every protocol, and other shards do not", async () => {
   const owners = await Promise.all(KEYS.slice(0, 20).map(shardOf));

@@ -20,8 +20,6 @@ import {
   writeKeys,
 } from "../../../../support/processes/core-servers";
 
-jest.setTimeout(240_000);
-
 const servers = new CoreServers();
 afterAll(() => servers.remove());
 

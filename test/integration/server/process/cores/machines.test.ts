@@ -11,8 +11,6 @@ import {
 } from "../../../../support/processes/core-servers";
 import { freePorts } from "../../../../support/processes/free-ports";
 
-jest.setTimeout(240_000);
-
 interface Shard {
   readonly shard: number;
   readonly voters: readonly number[];

@@ -18,8 +18,6 @@ import { dynamoDbAt } from "../../../../support/processes/dynamodb-client";
 import { KvClient } from "../../../../support/processes/kv-client";
 import { RedisClient } from "../../../../support/processes/redis-client";
 
-jest.setTimeout(180_000);
-
 const pem = (name: string): string => join(REPOSITORY, `test/support/certificates/${name}.pem`);
 const servers = new CoreServers();
 let server: BasaltProcess;

@@ -17,4 +17,4 @@ test("--shards is refused for a directory that has only a transaction of a gRPC 
     createLogger("silent"),
   );
   await expect(founding).rejects.toThrow("has data in 1 shards");
-}, 2000);
+});

@@ -90,7 +90,7 @@ test("a value beyond 16 MiB is dumped in two passes, with the right length and c
   expect(client.call("RESTORE", "copy", 0, payload)).toBe("OK");
   const digests = client.call("DEBUG", "DIGEST-VALUE", "string", "copy") as string[];
   expect(digests[0]).toBe(digests[1]);
-}, 20_000);
+});
 
 test("repeated names and empty collections are refused and leave nothing behind", () => {
   const client = new RedisNode().connect();
