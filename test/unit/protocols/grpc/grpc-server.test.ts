@@ -272,9 +272,12 @@ test("a connection that only fails to log in is closed", async () => {
 
 describe("a flood of calls that are reset at once", () => {
   /** Resolves when the server has read it all, or has given up the connection. */
-  async function flood(headers: Record<string, string>): Promise<LateClient> {
+  async function flood(headers: Record<string, string>, resetsOfEach = 1): Promise<LateClient> {
     const client = new LateClient(number);
-    for (let calls = 0; calls < 20_000; calls++) client.reset(client.begin(60_000, headers));
+    for (let calls = 0; calls < 20_000; calls++) {
+      const stream = client.begin(60_000, headers);
+      for (let resets = 0; resets < resetsOfEach; resets++) client.reset(stream);
+    }
     client.ping();
     await eventually(() => client.hasPong || client.isClosed || client.goAways.length > 0);
     client.close();
@@ -282,15 +285,15 @@ describe("a flood of calls that are reset at once", () => {
   }
 
   test.each([
-    ["without a login", {}, 256],
-    // On a slow machine, the budget is refilled during the flood.
-    ["with a login", LOGIN, 19_000],
-  ])("%s ends only its connection, before all its calls are read", async (_, headers, most) => {
+    ["without a login", {}, 1, 256],
+    // A busy machine reads calls more slowly than the budget of resets is refilled, so each call is reset many times.
+    ["with a login", LOGIN, 8, 10_000],
+  ])("%s ends only its connection, before all its calls are read", async (_, headers, resetsOfEach, most) => {
     await start();
     const other = newSession();
     expect(await call(other, "Echo")).toBe("OK");
     const identify = jest.spyOn(ApiLogin.prototype, "identify").mockClear();
-    await flood({ ...headers, ":path": "/Test/Echo" });
+    await flood({ ...headers, ":path": "/Test/Echo" }, resetsOfEach);
     expect(identify.mock.calls.length).toBeGreaterThan(0);
     expect(identify.mock.calls.length).toBeLessThanOrEqual(most);
     expect(await call(other, "Echo")).toBe("OK");
