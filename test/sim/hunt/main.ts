@@ -22,7 +22,7 @@ const EXIT = { passed: 0, failed: 1, unfinished: 2 } as const;
 /** Short names for a world with a feature. */
 const SHORTHANDS: Readonly<Record<string, readonly [world: string, feature: string]>> = {
   ...Object.fromEntries(
-    ["tables", "replicas", "documents", "searches", "standby"].map((name) => [name, ["shards", name]]),
+    ["tables", "replicas", "documents", "searches"].map((name) => [name, ["shards", name]]),
   ),
   feeds: ["shards", "feed"],
   "lone-standby": ["archives", "standby"],

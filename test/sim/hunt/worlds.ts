@@ -17,6 +17,7 @@ import {
   MOVE_FEATURES,
   ONE_SHARD_FEATURES,
   SHARD_FEATURES,
+  STANDBY_FEATURES,
   TRANSACTION_FEATURES,
 } from "../shards/shard-features";
 import { ShardWorld } from "../shards/shard-world";
@@ -60,7 +61,6 @@ const OF_SHARDS: readonly Canary[] = [
   ...[...OF_CLUSTERS, ...MOVE_CANARIES].filter((each) => ![...OF_TRANSACTIONS, ...OF_MOVES].includes(each)),
   ...needing("replicas", REPLICA_CANARIES),
   ...needing("feed", FEED_CANARIES),
-  ...needing("standby", STANDBY_CANARIES),
 ];
 const OF_ARCHIVES = [...ARCHIVE_CANARIES, ...needing("standby", LONE_STANDBY_CANARIES)];
 
@@ -69,15 +69,16 @@ const newCluster = (swarm: Swarm, sabotage?: ClusterSabotage) => new ShardWorld(
 export const WORLDS: readonly World[] = [
   world(
     "node",
-    0.11,
+    0.1,
     { documents: { chance: 0.25 } },
     OF_NODE,
     (swarm, sabotage) => new NodeWorld(swarm, sabotage),
   ),
-  world("cluster", 0.15, ONE_SHARD_FEATURES, [...CLUSTER_CANARIES, ...BROKEN_MACHINE_CANARIES], newCluster),
-  world("transactions", 0.22, TRANSACTION_FEATURES, OF_TRANSACTIONS, newCluster),
+  world("cluster", 0.14, ONE_SHARD_FEATURES, [...CLUSTER_CANARIES, ...BROKEN_MACHINE_CANARIES], newCluster),
+  world("transactions", 0.2, TRANSACTION_FEATURES, OF_TRANSACTIONS, newCluster),
   world("moves", 0.14, MOVE_FEATURES, OF_MOVES, newCluster),
-  world("shards", 0.25, SHARD_FEATURES, OF_SHARDS, newCluster),
+  world("standby", 0.08, STANDBY_FEATURES, STANDBY_CANARIES, newCluster),
+  world("shards", 0.21, SHARD_FEATURES, OF_SHARDS, newCluster),
   world("archives", 0.03, ARCHIVE_FEATURES, OF_ARCHIVES, (swarm) => new ArchiveWorld(swarm)),
   world("recovery", 0.1, RECOVERY_FEATURES, RECOVERY_CANARIES, (swarm) => new RecoveryWorld(swarm)),
 ];

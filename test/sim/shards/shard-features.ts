@@ -68,6 +68,8 @@ export const TRANSACTION_FEATURES = {
   /** The leader of all groups is cut off again and again, just when it gets pipelines. */
   "lost-rounds": { chance: 0.3, needs: ["wide-limits"], excludes: ["crowds"] },
   backups: { chance: 0.9, needs: ["late-catalog"] },
+  /** Single prepares and commits are held back. */
+  stragglers: { chance: 0.5, needs: ["wide-limits"], excludes: ["crowds", "lost-rounds", "late-catalog"] },
 } satisfies Features;
 
 export const MOVE_FEATURES = {
@@ -83,6 +85,21 @@ export const MOVE_FEATURES = {
   "rare-ways": { chance: 0.3 },
   crowds: { chance: 0.25 },
   exports: { chance: 0.2 },
+} satisfies Features;
+
+/** A standby shows work ahead of its end only while transactions, rounds and moves are under way. These runs have little else. */
+export const STANDBY_FEATURES = {
+  "wide-limits": { chance: 0.9 },
+  "wrong-clock": { chance: 0.2 },
+  moves: { chance: 1 },
+  archive: { chance: 1, needs: ["moves"] },
+  standby: { chance: 1, needs: ["archive"] },
+  "many-moves": { chance: 0.85 },
+  ambushes: { chance: 0.2 },
+  hiccups: { chance: 0.4 },
+  "flaky-lanes": { chance: 0.1 },
+  "rare-ways": { chance: 0.2 },
+  crowds: { chance: 0.3 },
 } satisfies Features;
 
 /** Here any feature can meet any other. */
@@ -124,4 +141,7 @@ export const SHARD_FEATURES = {
   lulls: { chance: 0.27, excludes: ["searches", "feed", "standby"] },
 } satisfies Features;
 
-export type ShardFeature = keyof (typeof SHARD_FEATURES & typeof ONE_SHARD_FEATURES & typeof MOVE_FEATURES);
+export type ShardFeature = keyof (typeof SHARD_FEATURES &
+  typeof ONE_SHARD_FEATURES &
+  typeof TRANSACTION_FEATURES &
+  typeof MOVE_FEATURES);

@@ -27,7 +27,8 @@ export class ShardRounds {
   start(): void {
     const { agenda, faults, nodes, swarm } = this.world;
     const random = swarm.random("leaders");
-    const way = swarm.has("lost-rounds") ? "together" : random.pick(["apart", "apart", "together", "moving"]);
+    const usual = swarm.has("stragglers") ? ["apart"] : ["apart", "apart", "together", "moving"];
+    const way = swarm.has("lost-rounds") ? "together" : random.pick(usual);
     let target = random.pick(nodes);
     const gather = (): void => {
       if (faults.isCalm) return;

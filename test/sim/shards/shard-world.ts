@@ -53,6 +53,7 @@ import { ShardSearches } from "./shard-searches";
 import { ShardTables } from "./shard-tables";
 import { SHARD_PIPELINES, ShardWorkload } from "./shard-workload";
 import { ShortcutCounts } from "./shortcut-counts";
+import { Stragglers } from "./stragglers";
 import { Subscribers } from "./subscribers";
 
 export interface ShardOptions {
@@ -128,7 +129,8 @@ export class ShardWorld extends SimulatedCluster {
     const isShort = (swarm.has("moves") || swarm.has("replicas")) && !swarm.has("long");
     [this.isSharded, this.isShort] = [isSharded, isShort];
     const searchesEarly = swarm.has("searches") && swarm.has("laggard");
-    this.isGentle = !isShort && (swarm.has("lost-rounds") || swarm.has("late-catalog") || searchesEarly);
+    const hasOwnFault = swarm.has("lost-rounds") || swarm.has("late-catalog") || swarm.has("stragglers");
+    this.isGentle = !isShort && (hasOwnFault || searchesEarly);
     this.keys = isSharded ? SHARD_KEYS : ALL_KEYS;
     this.firstShards = isSharded && !swarm.has("growth") ? FIRST_GROUPS.length : 1;
     const limits = {
@@ -176,6 +178,7 @@ export class ShardWorld extends SimulatedCluster {
     this.feeds = this.part("feed", (own) => new ShardFeeds(this, own));
     this.standby = this.part("standby", (own) => new ShardStandby(this, own));
     this.part("balancer", () => new ShardBalancer());
+    this.part("stragglers", (own) => new Stragglers(this, own));
     this.part("exports", (own) => new Exporter(this, own));
     if (this.part("upgrade", (own) => new RollingUpgrade(this, own)))
       for (const node of this.nodes) node.release = LOWEST_LEVEL;

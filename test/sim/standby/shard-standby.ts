@@ -27,6 +27,7 @@ const TARGET = "/archive";
 const MAX_COPIES = 4;
 const VISITS_OF_COPY = 8;
 const CATCH_UP_MS = 40_000;
+const MAX_SWAP_PAUSE_MS = 1000;
 const STOPPED_MS = 2000;
 const OWN_ROWS = [
   ...[...FIELDS_OF_OLD_CLUSTER, MetaField.applied, MetaField.standby].map(metaKey),
@@ -113,9 +114,20 @@ export class ShardStandby {
       if (this.phase === "faults") world.agenda.after(random.fraction() * 200, visit);
     };
     visit();
+    if (world.onlyClients === undefined && random.chance(0.5)) this.swapDatabasesLater();
     if (stopped !== undefined) this.promotion = this.switchOver(stopped);
     else if (this.failsOver) this.promotion = this.failOver();
     world.agenda.begin(async () => this.promotion);
+  }
+
+  /** A swap is the one change of databases that shows if a promotion makes it a second time. */
+  private swapDatabasesLater(): void {
+    const { world, random } = this;
+    world.agenda.after(random.fraction() * MAX_SWAP_PAUSE_MS, () => {
+      if (this.phase !== "faults") return;
+      world.clients.visit(random.pick(world.nodes), 0, [["SWAPDB", "0", "1"]]);
+      this.swapDatabasesLater();
+    });
   }
 
   calm(): void {

@@ -1,5 +1,5 @@
-// The Redis keys that the rows of a lone node show, with all its shards together.
-import { assert, slotOfString } from "../../../src/base/primitives/index";
+// The keys that the rows of a lone node show, with all its shards together.
+import { SLOT_COUNT, assert, slotOfString } from "../../../src/base/primitives/index";
 import type { ByteString } from "../../../src/base/primitives/index";
 import { OWNERSHIP_ROW, decodeOwnership, readPendingPart } from "../../../src/database/kv/index";
 import type { OwnershipRow } from "../../../src/database/kv/index";
@@ -15,6 +15,8 @@ import {
 } from "../../../src/storage/engine/index";
 import type { Storage } from "../../../src/storage/engine/index";
 import { readRecords } from "../../../src/database/transactions/group/records";
+import { decodeTimed } from "../../../src/protocols/grpc/ordered/row-formats";
+import { numberOf } from "../../../src/protocols/grpc/ordered/timestamps";
 import { logicalDatabases } from "../checks/final-checks";
 import { decodeValue } from "../checks/stored-values";
 import { isLiveAt } from "../reference/state";
@@ -42,6 +44,19 @@ export function storedState({ shards, options }: FullNode, nowMs: number): State
     }
   }
   return { values, watches: new Map() };
+}
+
+/** Keys that move are often absent, so `storedState` alone would rarely miss them. */
+export function hasAllSlots({ shards, options }: FullNode): boolean {
+  const owned = shards.groups.all.map(({ group }) => ownershipOf(options.disk.storage, group)?.owned);
+  return owned.includes(undefined) || owned.reduce((sum, each) => sum + each!.slotCount, 0) >= SLOT_COUNT;
+}
+
+/** The time of the last write of each ordered key. */
+export function orderedWrites({ shards, options }: FullNode): (readonly [key: ByteString, at: bigint])[] {
+  return shards.groups.all
+    .flatMap(({ group }) => [...rowsIn(options.disk.storage, group, Space.ordered)])
+    .map(([key, row]) => [key.slice(1), numberOf(decodeTimed(row).time)]);
 }
 
 /** No transaction, round or cutover is half done. */

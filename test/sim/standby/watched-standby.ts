@@ -20,7 +20,7 @@ import { StandbyFeatures } from "./standby-features";
 import { StandbyMachine } from "./standby-machine";
 import type { StandbySurroundings } from "./standby-machine";
 import { someRead, someWrite } from "./standby-workload";
-import { isSettled, storedState } from "./stored-state";
+import { hasAllSlots, isSettled, orderedWrites, storedState } from "./stored-state";
 
 export interface WatchSurroundings extends Omit<StandbySurroundings, "assembled"> {
   readonly world: ShardWorld;
@@ -40,12 +40,22 @@ const REPEAT_MS = 100;
 const COUNTER_BITS = 16n;
 const ALL_ORDERED = { start: "", end: "", limit: 1000 };
 
+function closedTimeOf({ options }: FullNode): bigint {
+  const { ms, counter } = options.standby!.closedTime;
+  return (BigInt(ms) << COUNTER_BITS) + BigInt(counter);
+}
+
 export class WatchedStandby {
   readonly machine: StandbyMachine;
   readonly shown: Shown[] = [];
   private readonly features: StandbyFeatures;
   /** The transfers that a finished scan has shown. */
   journal: readonly string[];
+  /** The closed time of the last state, and the latest write of each ordered key until then. */
+  private readonly closed: { at: bigint; readonly writes: Map<string, bigint> } = {
+    at: 0n,
+    writes: new Map(),
+  };
   /** Hears of each state. */
   onShown: (standby: Standby) => void = () => undefined;
   onAssembled: (standby: Standby) => void = () => undefined;
@@ -145,6 +155,8 @@ export class WatchedStandby {
         momentMs >= (this.last?.momentMs ?? 0),
         `the moment does not go back, from ${this.last?.momentMs} to ${momentMs}`,
       );
+      assert(hasAllSlots(node), "each slot of a standby has an owner");
+      this.checkClosedTime(node);
       // A transaction that locks all keys stays hidden until its first end, although it may be acknowledged.
       const completeStep =
         groups["unfinished"]["records"].unended().open.length > 0 ? 0 : this.sampleAt(momentMs).step;
@@ -158,6 +170,17 @@ export class WatchedStandby {
     });
     this.onAssembled(standby);
   };
+
+  /** Scans find this only if they fall between the two steps. */
+  private checkClosedTime(node: FullNode): void {
+    const { closed } = this;
+    for (const [key, at] of orderedWrites(node)) {
+      if (at <= (closed.writes.get(key) ?? 0n)) continue;
+      assert(at > closed.at, `${key} gets a write at ${at}, after ${closed.at} was closed`);
+      closed.writes.set(key, at);
+    }
+    closed.at = closedTimeOf(node);
+  }
 
   private add(shown: Omit<Shown, "step" | "before">): void {
     this.shown.push({ ...shown, step: this.surroundings.world.agenda.step, before: this.last });
@@ -272,8 +295,7 @@ export class WatchedStandby {
   }
 
   private get closedTime(): bigint {
-    const { ms, counter } = this.machine.running!.node.options.standby!.closedTime;
-    return (BigInt(ms) << COUNTER_BITS) + BigInt(counter);
+    return closedTimeOf(this.machine.running!.node);
   }
 
   private async scanAt(at: bigint, mayRefuse: boolean): Promise<void> {

@@ -55,8 +55,11 @@ function takesClients({ process, isCutFromClients }: ClusterNode): boolean {
   );
 }
 
-/** Sends the next commands of a visitor, who then waits for their replies. */
-export type Turn = (send: (words: readonly string[]) => void, transactions: TransactionClient) => void;
+/** Sends the next commands of a visitor, who then waits for their replies. A turn that returns "later" is tried again. */
+export type Turn = (
+  send: (words: readonly string[]) => void,
+  transactions: TransactionClient,
+) => void | "later";
 
 export interface PipelinedCommands {
   readonly onOneKey: Workload["command"];
@@ -316,13 +319,17 @@ export class ClusterClients {
     if (!takesClients(node)) return;
     const client = newClient();
     const link = this.open(client, node, database);
-    const takeTurn = (): void =>
-      turns.shift()?.((words) => this.sendOn(link, { words }), client.transactions!);
+    const takeTurn = (): boolean => {
+      const isPutOff = turns[0]?.((words) => this.sendOn(link, { words }), client.transactions!) === "later";
+      if (!isPutOff) turns.shift();
+      return isPutOff;
+    };
     this.visitors++;
     const poll = (): void => {
-      if (link.outstanding === 0 && client.link === link && !link.isClosed && !link.ended) takeTurn();
+      const isPutOff =
+        link.outstanding === 0 && client.link === link && !link.isClosed && !link.ended && takeTurn();
       const waitedMs = agenda.nowMs - client.heardMs;
-      if (link.outstanding > 0 && waitedMs <= patienceMs)
+      if ((link.outstanding > 0 || isPutOff) && waitedMs <= patienceMs)
         return agenda.after(turns.length > 0 ? 2 + waitedMs / 4 : PAUSE_MS, poll);
       this.visitors--;
       this.leave(client, link);
