@@ -87,7 +87,7 @@ export const MOVE_FEATURES = {
   exports: { chance: 0.2 },
 } satisfies Features;
 
-/** A standby shows work ahead of its end only while transactions, rounds and moves are under way. These runs have little else. */
+/** A standby must show all of a transaction, round or move when it has copied only a part. These runs have many of them, and little else. */
 export const STANDBY_FEATURES = {
   "wide-limits": { chance: 0.9 },
   "wrong-clock": { chance: 0.2 },

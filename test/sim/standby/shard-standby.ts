@@ -120,7 +120,7 @@ export class ShardStandby {
     world.agenda.begin(async () => this.promotion);
   }
 
-  /** A swap is the one change of databases that shows if a promotion makes it a second time. */
+  /** If a promotion wrongly repeats a SWAPDB, the keys are in the wrong database. A repeated flush would go unnoticed. */
   private swapDatabasesLater(): void {
     const { world, random } = this;
     world.agenda.after(random.fraction() * MAX_SWAP_PAUSE_MS, () => {

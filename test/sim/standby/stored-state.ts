@@ -46,7 +46,7 @@ export function storedState({ shards, options }: FullNode, nowMs: number): State
   return { values, watches: new Map() };
 }
 
-/** Keys that move are often absent, so `storedState` alone would rarely miss them. */
+/** Whether every slot has an owner. `storedState` shows a missing owner only if the slot has a key. */
 export function hasAllSlots({ shards, options }: FullNode): boolean {
   const owned = shards.groups.all.map(({ group }) => ownershipOf(options.disk.storage, group)?.owned);
   return owned.includes(undefined) || owned.reduce((sum, each) => sum + each!.slotCount, 0) >= SLOT_COUNT;

@@ -171,7 +171,7 @@ export class WatchedStandby {
     this.onAssembled(standby);
   };
 
-  /** Scans find this only if they fall between the two steps. */
+  /** No write may appear at a time that an earlier state has closed. Random scans rarely catch that. */
   private checkClosedTime(node: FullNode): void {
     const { closed } = this;
     for (const [key, at] of orderedWrites(node)) {
