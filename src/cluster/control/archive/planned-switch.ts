@@ -67,16 +67,18 @@ export class PlannedSwitch {
 
   /** Answers with a time that the archive has reached, and by which all writes had ended. After a refusal, writes may stay stopped. */
   async stopWrites({ cluster, willHandOver }: StopRequest): Promise<Answer<Stopped>> {
-    const { archiving, evaluator, notLeading } = this.options;
+    const { archiving, evaluator, scheduler, notLeading } = this.options;
     if (!evaluator.available) return notLeading();
     archiving.poll();
     if (archiving.switchState.applied.phase === "handedOver") return HANDED_OVER;
     if (archiving.setting === undefined) return NO_ARCHIVE;
     if (archiving.setting.cluster !== cluster)
       return refused("FAILED_PRECONDITION", "The standby follows another cluster than this one.");
+    const tenure = new Tenure(evaluator, scheduler);
     const attempt = await this.endWrites(willHandOver);
     if (typeof attempt !== "number") return attempt;
-    // The lock has brought the clock of group 1 past those of all groups.
+    // The lock has brought the clock of group 1 past those of all groups, but only on its leader.
+    if (tenure.isOver) return LEADER_CHANGED;
     const momentMs = timeInEra(evaluator.hlc.read().ms);
     return (await this.awaitArchive(momentMs)) ?? { value: { momentMs, attempt } };
   }
